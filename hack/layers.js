@@ -17,7 +17,7 @@ export const LAYERS = {
   'src/domain/views': inOrder('overview region policy notify'),
   'src/system': inOrder('runtime version.ts clock.ts force-exit.ts memory server signing kube store dns probes', 'request-outcome.ts write-guard.ts'),
   'src/replication': inOrder(
-    'scenario.ts apply-outcome.ts kept-points.ts standby-report.ts volume-requests.ts engine.ts',
+    'scenario.ts apply-outcome.ts kept-points.ts volume-requests.ts engine.ts',
     'objects source hooks databases points services.ts volumes',
     'restore capture native.ts velero engines.ts',
     'replicators inspect',

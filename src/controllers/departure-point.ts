@@ -6,7 +6,7 @@ import { specToRead } from '../domain/data/points/point-data.ts';
 import { reversalOf } from '../domain/records/scenario/reverse-replication.ts';
 import { type OpenPoint, PointDamagedError, type TransformedPoint } from '../replication/engine.ts';
 import { failbackPoint } from '../replication/points/failback-point.ts';
-import { withRunningTemplates } from '../replication/points/running-templates.ts';
+import { withRunningTemplates } from '../replication/points/point-to-restore.ts';
 import { chosenPoint } from '../replication/points/wanted-point.ts';
 import type { Points } from '../replication/services.ts';
 

@@ -2,13 +2,15 @@
 
 import type { KubeObject } from '../api/object.ts';
 import type { Clock } from '../domain/base/time.ts';
+import type { Platform } from '../domain/data/platform/controllers.ts';
 import type { AccessPolicy } from '../domain/records/access/grant.ts';
 import type { DnsPublisher } from '../recovery/dns/external-dns.ts';
 import type { Transfers } from '../replication/volumes/transfers.ts';
 import type { Authority } from '../system/dns/authoritative.ts';
-import type { HostResolver } from '../system/dns/resolve-host.ts';
+import type { HostResolver } from '../system/dns/resolver.ts';
 import type { Cluster, ScenarioClusters } from '../system/kube/cluster.ts';
 import type { EventRecorder } from '../system/kube/controller/events.ts';
+import type { SharedRead } from '../system/kube/shared-read.ts';
 import type { Log } from '../system/runtime/log.ts';
 import type { KeyringReader } from '../system/store/store.ts';
 import type { ScenarioAccess } from './scenario-access.ts';
@@ -34,6 +36,8 @@ interface Provided extends Omit<ScenarioAccess, 'clusters'> {
   readonly watched: Watched;
   readonly accessPolicy: AccessPolicy;
   readonly keyring: KeyringReader;
+  /** All scenarios are fenced at once when a region returns, so they share one read of its controllers. */
+  readonly platforms: SharedRead<Platform>;
   readonly announcer: DnsPublisher;
   readonly authority: Authority;
   readonly resolveHost: HostResolver;

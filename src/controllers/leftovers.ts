@@ -26,8 +26,13 @@ import { listDrTestNamespaces, removeDrTest } from '../recovery/dr-test/remove.t
 import { listRestoreRecords } from '../recovery/pvc-restore/record.ts';
 import { removeAbandonedStandIns } from '../replication/restore/dry-run/stand-in-namespace.ts';
 import { type LateContents, lateContents } from '../replication/volumes/clean/late-contents.ts';
-import { GROUPED, removeLateContents, SINGLE } from '../replication/volumes/clean/remove-snapshots.ts';
-import { describeFailed, tryEach } from '../replication/volumes/clean/try-each.ts';
+import {
+  describeFailed,
+  GROUPED,
+  removeLateContents,
+  SINGLE,
+  tryEach,
+} from '../replication/volumes/clean/remove-snapshots.ts';
 import { creatorOf } from '../replication/volumes/kinds.ts';
 import { settingsIn } from '../replication/volumes/mover/access.ts';
 import {

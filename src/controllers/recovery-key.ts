@@ -12,11 +12,10 @@ import { generateKey, KEY_SECRET, keySecretData } from '../domain/objects/point-
 import { MANIFESTS, nameOfKey } from '../replication/points/layout.ts';
 import { readManifest } from '../replication/points/manifest-file.ts';
 import type { Cluster } from '../system/kube/cluster.ts';
-import { createIfAbsent } from '../system/kube/create-if-absent.ts';
-import { unlessCode } from '../system/kube/requests.ts';
+import { createIfAbsent, unlessCode } from '../system/kube/requests.ts';
 import { SECRETS } from '../system/kube/resource-types.ts';
-import { keyringReader } from '../system/store/keyring.ts';
 import type { KeyringReader, Store } from '../system/store/store.ts';
+import { keyringReader } from '../system/store/stores.ts';
 import type { Deps } from './deps.ts';
 import { resourceOf } from './resources.ts';
 

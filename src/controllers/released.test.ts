@@ -8,12 +8,13 @@ import { drPolicySpec } from '../api/v1alpha1/dr-policy.ts';
 import { instant } from '../domain/base/time.ts';
 import { generateScenarios } from '../domain/views/policy/generate.ts';
 import { fenceName, placementIn } from '../recovery/fencing/policy.ts';
+import { holdReason } from '../replication/points/list.ts';
 import { listMoveRecords } from '../replication/points/move-records.ts';
 import { readMarker } from '../replication/points/ownership-marker.ts';
 import { openPoint } from '../replication/points/points.ts';
 import { readHealth } from '../replication/points/repositories.ts';
-import { holdReason } from '../replication/points/retention-holds.ts';
 import { regionalCopies } from '../replication/volumes/mover/regional-copy/copies.ts';
+import { unlimitedMemory } from '../system/memory/size-limits.ts';
 
 const RELEASES = [
   {
@@ -95,7 +96,7 @@ describe.each(RELEASES)('$version', async ({ version, uid, hold, checkedAt }) =>
       store,
       creator,
       region: region.cluster,
-      memory: undefined,
+      memory: unlimitedMemory(),
       log: silent,
     });
 

@@ -107,7 +107,10 @@ export function createScenarioAccess(
   const services = (recorded: DRScenarioSpec, principal: Principal): Services => {
     const spec = inStoreOf(recorded, usable(recorded.replication.store, principal));
     const store = refused(stores.place(spec), principal, spec.replication.volumes.mover?.credentialsSecret);
-    if (store !== undefined) return nativeServices({ store, clock: deps.clock, log: deps.log });
+    if (store !== undefined) {
+      const mover = { ...deps.moverServices, store, bucket: undefined, clock: deps.clock, log: deps.log };
+      return nativeServices({ ...deps, store, mover, mirrors: undefined });
+    }
     const { grants } = sessionOf(principal);
     const confined = confinedServices(engines.of(spec), grants, spec.recovery.region);
     const isGuest =

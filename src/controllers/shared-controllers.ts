@@ -23,12 +23,13 @@ import { KubeError } from '../system/kube/errors.ts';
 import { listIn, unlessForbidden } from '../system/kube/requests.ts';
 import { NAMESPACES } from '../system/kube/resource-types.ts';
 import { type SharedRead, sharedRead } from '../system/kube/shared-read.ts';
+import type { Deps } from './deps.ts';
 import { identityOnly, listEverywhere, readPlatform } from './dr-scenario/feasibility/platform-survey.ts';
 
 interface Sparing {
   readonly place: FenceTarget;
   readonly spec: DRScenarioSpec;
-  readonly clock: Clock;
+  readonly deps: Deps<'clock' | 'platforms'>;
 }
 
 /** Controllers are installed far less often than their users come and go, which are read each time. */
@@ -37,25 +38,21 @@ const PLATFORM_TIMEOUT = seconds(60);
 /** With the workloads and Services, these tell an application from a controller. */
 const OWN_KINDS = [...ROUTE_KINDS, 'PersistentVolumeClaim', 'CronJob.batch'];
 
-const reads = new WeakMap<Clock, SharedRead<Platform>>();
-
 /** All scenarios are fenced at once when a region returns, so they share one read. */
-const platformIn = (cluster: Cluster, clock: Clock, signal: AbortSignal): Promise<Platform> =>
-  reads.getOrInsertComputed(clock, () =>
-    sharedRead(clock, PLATFORM_TIMEOUT, (shared, bounded) =>
-      unlessForbidden(readPlatform(shared, { clock, signal: bounded }), platformOf([])),
-    ),
-  )(cluster, MAX_PLATFORM_AGE, signal);
+export const platformReads = (clock: Clock): SharedRead<Platform> =>
+  sharedRead(clock, PLATFORM_TIMEOUT, (cluster, signal) =>
+    unlessForbidden(readPlatform(cluster, { clock, signal }), platformOf([])),
+  );
 
 /** @returns the side with a list, even an empty one, if it has controllers. @throws KubeError, DeadlineExceededError */
 export async function withSpared(
   side: Side,
-  { place, spec, clock }: Sparing,
+  { place, spec, deps }: Sparing,
   signal: AbortSignal,
 ): Promise<FencedSide> {
   if (!spec.dependencies.infer) return side;
   const [cluster, isMember] = [sharedClient(place.cluster), belongsTo(side)];
-  const source = await platformIn(cluster, clock, signal);
+  const source = await deps.platforms(cluster, MAX_PLATFORM_AGE, signal);
   const candidates = source.controllers.map(({ workload }) => workload).filter(isMember);
   if (candidates.length === 0) return side;
   try {
@@ -101,13 +98,13 @@ async function idleMatcher(cluster: Cluster, signal: AbortSignal): Promise<(obje
 /** Restarts the spared controllers that the fence had stopped before their user arrived. @throws KubeError */
 export async function wakeSpared(
   { spared = [], ...side }: FencedSide,
-  { place: { cluster }, clock }: Sparing,
+  { place: { cluster }, deps: { clock, platforms } }: Sparing,
   signal: AbortSignal,
 ): Promise<void> {
   if (spared.length === 0) return;
   const active = { ...side, members: [...spared] };
   await nudgeControllers(cluster, { active, epoch: clock.now() }, signal);
-  const served = (await platformIn(cluster, clock, signal)).controllers
+  const served = (await platforms(cluster, MAX_PLATFORM_AGE, signal)).controllers
     .filter(({ workload }) => belongsTo(active)(workload))
     .flatMap(({ extensions }) => extensions.map((one) => objectKey(one)));
   for (const configuration of await webhookConfigurations(cluster, side, signal))

@@ -99,15 +99,13 @@ const ZERO_SAMPLE = Buffer.alloc(512);
 /** Whether at least half of a file is holes. A compressed file has few blocks too, so its content is sampled. */
 export function isMostlyHoles(root: string, { path, stats }: Entry): boolean {
   if (!stats.isFile() || stats.size < MIN_SPARSE_BYTES || stats.blocks * 512 > stats.size / 2) return false;
-  const [file, sample] = [openSync(joined(root, path), 'r'), Buffer.alloc(ZERO_SAMPLE.length)];
-  try {
+  const sample = Buffer.alloc(ZERO_SAMPLE.length);
+  return withFile(joined(root, path), (file) => {
     let zeros = 0;
     for (let index = 0; index < SAMPLES; index += 1) {
       readSync(file, sample, 0, sample.length, Math.floor((index * stats.size) / (SAMPLES + 1)));
       if (sample.equals(ZERO_SAMPLE)) zeros += 1;
     }
     return zeros >= SAMPLES / 2;
-  } finally {
-    closeSync(file);
-  }
+  });
 }

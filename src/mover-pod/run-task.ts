@@ -48,19 +48,8 @@ export async function runTask(
   if (operation.kind === 'Forget') return prune(operation, restic);
   if (operation.kind === 'Check') return unlessStaleIndex(await checkSlice(operation.slice, restic), restic);
   const volume = pathOf('volume');
-  const { onWarning, clock, signal } = context;
   const { scratchBytes, memoryBytes } = parsed.data;
-  const place = {
-    restic,
-    volume,
-    scratch,
-    scratchBytes,
-    memoryBytes,
-    onWarning,
-    clock,
-    signal,
-    copies: new Map(),
-  };
+  const place = { ...context, restic, volume, scratch, scratchBytes, memoryBytes, copies: new Map() };
   if (operation.kind === 'CheckSqlite') return checkSqlite(operation.paths, place);
   if (operation.kind === 'BackupOverlay') return saveOverlay(operation, place);
   if (operation.kind === 'Backup') {
@@ -74,7 +63,9 @@ export async function runTask(
   const seed = (): Promise<void> =>
     copySeed(asSource(pathOf('seed'), operation.serverFolders), volume, context.signal).catch(
       (error: unknown) =>
-        onWarning(`the old volume was not copied completely, so more is downloaded: ${String(error)}`),
+        context.onWarning(
+          `the old volume was not copied completely, so more is downloaded: ${String(error)}`,
+        ),
     );
   return restoreOrReplacement(operation, { ...place, seed });
 }

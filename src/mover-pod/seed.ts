@@ -34,24 +34,15 @@ function* copyTree(from: Volume, to: string): Generator<void> {
 
 /** Holes stay holes, or a sparse file could overflow the volume. */
 function* copySparse(from: Buffer, to: Buffer, buffer: Buffer): Generator<void> {
-  const source = openSync(from, 'r');
-  try {
-    const target = openSync(to, 'wx', 0o600);
-    try {
-      let position = 0;
-      for (;;) {
-        yield;
-        const bytesRead = readSync(source, buffer, 0, CHUNK, position);
-        if (bytesRead === 0) break;
-        if (buffer.compare(ZEROS, 0, bytesRead, 0, bytesRead) !== 0)
-          writeSync(target, buffer, 0, bytesRead, position);
-        position += bytesRead;
-      }
-      ftruncateSync(target, position);
-    } finally {
-      closeSync(target);
-    }
-  } finally {
-    closeSync(source);
+  using files = new DisposableStack();
+  const source = files.adopt(openSync(from, 'r'), closeSync);
+  const target = files.adopt(openSync(to, 'wx', 0o600), closeSync);
+  for (let position = 0; ;) {
+    yield;
+    const bytesRead = readSync(source, buffer, 0, CHUNK, position);
+    if (bytesRead === 0) return ftruncateSync(target, position);
+    if (buffer.compare(ZEROS, 0, bytesRead, 0, bytesRead) !== 0)
+      writeSync(target, buffer, 0, bytesRead, position);
+    position += bytesRead;
   }
 }

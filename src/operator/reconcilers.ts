@@ -27,6 +27,7 @@ import { createRegionOrder } from '../controllers/region-order.ts';
 import { createScenarioAccess } from '../controllers/scenario-access.ts';
 import { createScenarioOwners, hasReleasedFences } from '../controllers/scenario-owners.ts';
 import type { IsForeign, Shard } from '../controllers/shard.ts';
+import { platformReads } from '../controllers/shared-controllers.ts';
 import type { PointOutline } from '../domain/executions/protection/mass-deletion.ts';
 import { receiversFor } from '../domain/records/access/receivers.ts';
 import type { Outside } from '../outside/outside.ts';
@@ -36,14 +37,14 @@ import { clusterLimits } from '../replication/restore/cluster-limits.ts';
 import { createMirrors } from '../replication/source/mirrors.ts';
 import { createTransfers } from '../replication/volumes/transfers.ts';
 import { createWaitingMovers } from '../replication/volumes/waiting-movers.ts';
-import { type Metrics } from '../reporting/metrics/metrics.ts';
+import type { Metrics } from '../reporting/metrics/metrics.ts';
 import { signingKeys } from '../reporting/notify/receiver-secrets.ts';
 import type { Clusters } from '../system/kube/cluster.ts';
 import { createEventRecorder } from '../system/kube/controller/event-recorder.ts';
-import { type Leadership } from '../system/kube/controller/leader-election.ts';
+import type { Leadership } from '../system/kube/controller/leader-election.ts';
 import { done, type Reconcile } from '../system/kube/controller/reconciler.ts';
-import { type WorkQueue } from '../system/kube/controller/work-queue.ts';
-import { secretReader } from '../system/kube/secrets.ts';
+import type { WorkQueue } from '../system/kube/controller/work-queue.ts';
+import { secretReader } from '../system/kube/requests.ts';
 import type { Memory } from '../system/memory/size-limits.ts';
 import { proberFor } from '../system/probes/prober.ts';
 import type { Random } from '../system/runtime/backoff.ts';
@@ -113,7 +114,8 @@ export function createReconcilers(
     clock,
     log,
     limits,
-    captures: { mirrors, memory: deps.memory },
+    mirrors,
+    memory: deps.memory,
     moverServices,
     objective: objectiveUid,
   });
@@ -140,6 +142,7 @@ export function createReconcilers(
     events,
     transfers,
     announcer: externalDnsPublisher(objective),
+    platforms: platformReads(clock),
     replicatorServices: {
       secrets,
       random,

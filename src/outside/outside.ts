@@ -7,14 +7,13 @@ import type { ReadSnapshot } from '../replication/inspect/read-files.ts';
 import type { CheapKeyFor, OpenRepository } from '../replication/points/restic-format.ts';
 import type { OpenBucket } from '../replication/replicators/bucket/bucket-access.ts';
 import type { Authority } from '../system/dns/authoritative.ts';
-import type { AddressesOf } from '../system/dns/host-addresses.ts';
-import type { HostResolver } from '../system/dns/resolve-host.ts';
+import type { AddressesOf, HostResolver } from '../system/dns/resolver.ts';
 import type { OpenPool } from '../system/kube/client/connection-pool.ts';
 import type { IssueToken } from '../system/kube/regions/region-logins.ts';
 import type { GetLocal, Network } from '../system/probes/network.ts';
 import type { Listen } from '../system/server/listen.ts';
 import type { KeyTexts } from '../system/signing/keys.ts';
-import type { AwsCredentials } from '../system/store/credentials.ts';
+import type { AwsCredentials } from '../system/store/secrets.ts';
 import type { OpenStore } from '../system/store/stores.ts';
 
 export interface Outside {

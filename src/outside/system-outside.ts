@@ -6,8 +6,7 @@ import { resticReader } from '../replication/inspect/system-restic.ts';
 import { cheapKeyFor, openRepository } from '../replication/points/restic-format.ts';
 import { s3Bucket } from '../replication/replicators/bucket/s3-bucket.ts';
 import { authority, DNS_QUERY_TIMEOUT } from '../system/dns/authoritative.ts';
-import { hostAddresses } from '../system/dns/host-addresses.ts';
-import { hostResolver } from '../system/dns/resolve-host.ts';
+import { hostAddresses, hostResolver } from '../system/dns/resolver.ts';
 import { createConnectionPool } from '../system/kube/client/system-pool.ts';
 import { tokenIssuer } from '../system/kube/regions/system-tokens.ts';
 import { getLocal, systemNetwork } from '../system/probes/system-network.ts';
@@ -15,7 +14,7 @@ import type { Random } from '../system/runtime/backoff.ts';
 import { listenHttp } from '../system/server/system-listener.ts';
 import { makeKeyPair } from '../system/signing/system-keys.ts';
 import { threadsFrom } from '../system/store/file-slots.ts';
-import { awsCredentials } from '../system/store/s3-access.ts';
+import { awsCredentials } from '../system/store/s3.ts';
 import { storeOpener } from '../system/store/system-stores.ts';
 import type { Outside } from './outside.ts';
 

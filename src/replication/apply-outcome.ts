@@ -12,41 +12,29 @@ export interface FailureExplanation {
   readonly remedy: string;
 }
 
+interface NotApplied {
+  readonly key: string;
+  readonly message: string;
+  readonly why?: FailureExplanation;
+}
+
 export type ApplyOutcome =
   /** The object is in the target. `note` reports anything that could not be preserved, such as a missing owner. */
   | { readonly kind: 'applied'; readonly object: KubeObject; readonly note?: string }
-  /** A controller in the target is expected to create it from the restored objects. It is checked again soon. */
-  | {
-      readonly kind: 'awaited';
-      readonly key: string;
-      readonly message: string;
-      readonly why?: FailureExplanation;
-      /** Whether its volume data is still being copied. */
-      readonly isProgressing?: boolean;
-    }
+  /**
+   * A controller in the target is expected to create it from the restored objects. It is checked again soon.
+   * `isProgressing`: its volume data is still being copied.
+   */
+  | (NotApplied & { readonly kind: 'awaited'; readonly isProgressing?: boolean })
   /** The object exists in the target and Antipode does not own it, so it is never modified. */
-  | {
-      readonly kind: 'foreign';
-      readonly key: string;
-      readonly message: string;
-      readonly why?: FailureExplanation;
-    }
-  /** A temporary rejection (quota, terminating namespace, webhook, unreachable) that is worth retrying. */
-  | {
-      readonly kind: 'blocked';
-      readonly key: string;
-      readonly message: string;
-      readonly why?: FailureExplanation;
-      /** Set by a preflight that could not even read the target's objects of this kind. */
-      readonly isUnreadable?: boolean;
-    }
+  | (NotApplied & { readonly kind: 'foreign' })
+  /**
+   * A temporary rejection (quota, terminating namespace, webhook, unreachable) that is worth retrying.
+   * `isUnreadable`: a preflight could not even read the target's objects of this kind.
+   */
+  | (NotApplied & { readonly kind: 'blocked'; readonly isUnreadable?: boolean })
   /** A permanent rejection (invalid, forbidden, kind not served). */
-  | {
-      readonly kind: 'refused';
-      readonly key: string;
-      readonly message: string;
-      readonly why?: FailureExplanation;
-    };
+  | (NotApplied & { readonly kind: 'refused' });
 
 /**
  * The progress and findings of a dry run. Pass it back in to resume. It holds only plain values, so discarding it

@@ -2,7 +2,6 @@
  * The replication engine, which creates, removes and restores a scenario's recovery points, and the types that it
  * shares with the other services. The native and Velero engines both implement it.
  */
-
 import type { KubeObject } from '../api/object.ts';
 import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
 import type { VolumesSpec } from '../api/v1alpha1/dr-scenario-volumes.ts';
@@ -19,8 +18,42 @@ import type { Cluster } from '../system/kube/cluster.ts';
 import type { ApplyOutcome, RestoreOptions } from './apply-outcome.ts';
 import type { PointSummary, Pruned, PruneRequest } from './kept-points.ts';
 import type { CapturedScenario, RestoringScenario, ScenarioIdentity } from './scenario.ts';
-import type { StandbyReport } from './standby-report.ts';
 import type { MaintenanceTask } from './volume-requests.ts';
+
+// The results of reconciling or removing a warm standby.
+
+export interface Difference {
+  readonly object: string;
+  readonly message: string;
+}
+
+export interface StandbyReport {
+  /** Number of objects in the recovery point. */
+  readonly objects: number;
+  /** Number of standby objects that matched the desired state at the last check. */
+  readonly applied: number;
+  /** Number of objects held back until a failover, by reason. */
+  readonly heldBack: ReadonlyMap<string, number>;
+  /** Objects that had drifted and were repaired. Each message lists the fields. */
+  readonly repaired: readonly Difference[];
+  /** Keys of the removed objects. */
+  readonly pruned: readonly string[];
+  /** Objects that do not match the desired state, with the reason. */
+  readonly differences: readonly Difference[];
+  /** Objects with the same names that Antipode does not own. If there are any, nothing was changed. */
+  readonly collisions: readonly Difference[];
+  /** Keys of objects that an execution has activated. They are left unchanged. */
+  readonly inUse: readonly string[];
+  /** The kinds that may have standby objects in the cluster, to be scanned next time. */
+  readonly kinds: ReadonlySet<string>;
+}
+
+/** The result of removing standby objects. */
+export interface Removal {
+  /** Keys of the removed objects. */
+  readonly removed: readonly string[];
+  readonly problems: readonly Difference[];
+}
 
 /** A manifest with the digest it was published under. */
 export interface PublishedPoint {
@@ -77,10 +110,12 @@ export type CaptureResult =
   /** No object matches the selection. */
   | { readonly kind: 'nothing-selected'; readonly missingNamespaces: readonly string[] };
 
+/** The results for objects that cannot become a point. */
+export type Unorderable = Extract<CaptureResult, { kind: 'nothing-selected' | 'unorderable' }>;
+
 /** What a capture would have published, without its archive. */
 export type CapturePreview =
-  | { readonly kind: 'seen'; readonly draft: Omit<PointManifest, 'archive'> }
-  | Extract<CaptureResult, { kind: 'nothing-selected' | 'unorderable' }>;
+  { readonly kind: 'seen'; readonly draft: Omit<PointManifest, 'archive'> } | Unorderable;
 
 export type VerifyResult =
   | {

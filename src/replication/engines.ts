@@ -1,14 +1,11 @@
 /** Selects the engine and the other services for a scenario. Scenarios with the same store and settings share them. */
 
 import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
-import type { Clock } from '../domain/base/time.ts';
 import { isBucket } from '../domain/objects/point-format/store-url.ts';
 import type { ScenarioClusters } from '../system/kube/cluster.ts';
-import type { Log } from '../system/runtime/log.ts';
 import { type Stores, storeSpecKey } from '../system/store/stores.ts';
 import { listedKindMatcher } from './capture/collect.ts';
 import { type NativeEngineDeps, nativeServices } from './native.ts';
-import type { ClusterLimits } from './restore/cluster-limits.ts';
 import type { ScenarioIdentity } from './scenario.ts';
 import type { Points, Services } from './services.ts';
 import { expectView } from './source/view.ts';
@@ -17,18 +14,10 @@ import { veleroEngine } from './velero/engine.ts';
 import { settingsOf } from './velero/settings.ts';
 import type { MoverServices } from './volumes/mover/access.ts';
 
-export interface EnginesDeps {
+export interface EnginesDeps extends Omit<NativeEngineDeps, 'store' | 'mover'> {
   readonly stores: Stores;
   readonly clusters: Pick<ScenarioClusters, 'region'>;
-  readonly clock: Clock;
-  readonly log: Log;
-  /** Concurrency limits, shared by everything that sends requests to recovery clusters. */
-  readonly limits: ClusterLimits;
-  /** What all engines share for captures: mirrors of the source regions, and the size limits. */
-  readonly captures?: Pick<NativeEngineDeps, 'mirrors' | 'memory'>;
   readonly moverServices: MoverServices;
-  /** Uid of the objective cluster, when known. */
-  readonly objective: string | undefined;
 }
 
 export interface Engines {
@@ -40,22 +29,14 @@ export interface Engines {
 }
 
 export function createEngines(deps: EnginesDeps): Engines {
-  const { stores, clock, log, limits, captures, objective } = deps;
+  const { stores, clock, log } = deps;
   const known = new Map<string, Services>();
   const of = (spec: DRScenarioSpec): Services => {
     const place = stores.place(spec);
     const store = stores.at(place);
     const mover = { ...deps.moverServices, store, bucket: isBucket(place) ? place : undefined, clock, log };
     const native = known.getOrInsertComputed(storeSpecKey(place), () => {
-      const { points, ...others } = nativeServices({
-        store,
-        clock,
-        log,
-        limits,
-        ...captures,
-        objective,
-        mover,
-      });
+      const { points, ...others } = nativeServices({ ...deps, store, mover });
       // Any store can contain Velero backups, whichever engine creates the points.
       return {
         ...others,
@@ -68,15 +49,15 @@ export function createEngines(deps: EnginesDeps): Engines {
     const key = `${storeSpecKey(place)} ${JSON.stringify(settings)}`;
     return known.getOrInsertComputed(key, () => ({
       ...native,
-      engine: veleroEngine({ ...deps, ...captures, native: native.engine, store }, settings),
+      engine: veleroEngine({ ...deps, native: native.engine, store }, settings),
     }));
   };
   return {
     of,
     expect: (scenario, spec, region) => {
       const access = deps.clusters.region(region, scenario);
-      if (access.kind === 'available' && captures !== undefined && spec.replication.engine !== 'velero')
-        expectView(captures, { ...scenario, spec, source: access.cluster }, (kinds) =>
+      if (access.kind === 'available' && spec.replication.engine !== 'velero')
+        expectView(deps, { ...scenario, spec, source: access.cluster }, (kinds) =>
           listedKindMatcher(spec, kinds),
         );
     },

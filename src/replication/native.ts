@@ -7,7 +7,7 @@ import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
 import type { Clock, Instant } from '../domain/base/time.ts';
 import { mayDelete, type Permit } from '../domain/executions/deletion/may-delete.ts';
 import { InvalidRulesError } from '../domain/graph/user-rules/compiled.ts';
-import { type Memory, ScenarioTooLargeError } from '../system/memory/size-limits.ts';
+import { ScenarioTooLargeError } from '../system/memory/size-limits.ts';
 import type { Log } from '../system/runtime/log.ts';
 import { inParallel } from '../system/runtime/parallel.ts';
 import { createRateLimiter, parseBandwidth, type RateLimiter } from '../system/store/rate-limit.ts';
@@ -18,74 +18,62 @@ import { readBaselines, survey } from './capture/preview.ts';
 import { urgentChangeSince } from './capture/urgent-changes.ts';
 import { verify } from './capture/verify.ts';
 import type { Engine } from './engine.ts';
-import { withConfirmation } from './points/confirmation.ts';
 import { nameOfKey } from './points/layout.ts';
-import { createManifestCache, listPoints } from './points/list.ts';
-import { missingPoints } from './points/missing.ts';
+import {
+  createManifestCache,
+  holdPoint,
+  listPoints,
+  storeProblem,
+  surveyWithHolds,
+  withHolds,
+} from './points/list.ts';
 import { findNewerPoints } from './points/newer-points.ts';
-import { mayRemove, recordVerification } from './points/ownership-marker.ts';
+import { mayRemove, recordVerification, withConfirmation } from './points/ownership-marker.ts';
 import {
   checkPoint,
   collectHalfWritten,
   HALF_WRITTEN_AGE,
+  openTimed,
   publishedPoint,
+  retainer,
   volumesBefore,
 } from './points/points.ts';
-import { flagForeignPoints, holdMatters, pruneSurveyed } from './points/prune.ts';
+import { flagForeignPoints, holdMatters, missingPoints, pruneSurveyed } from './points/prune.ts';
 import { erasePoint } from './points/publish.ts';
-import { retainer } from './points/retain.ts';
-import { holdPoint, surveyWithHolds, withHolds } from './points/retention-holds.ts';
-import { storeProblem } from './points/store-problem.ts';
-import { openTimed } from './points/timed-read.ts';
 import { wantedPoint } from './points/wanted-point.ts';
-import { type ClusterLimits, clusterLimits } from './restore/cluster-limits.ts';
+import type { ClusterLimits } from './restore/cluster-limits.ts';
 import { dryRunPoint } from './restore/dry-run/dry-run.ts';
 import { preflight } from './restore/preflight.ts';
 import { restoreObjects } from './restore/restore.ts';
 import { sessions } from './restore/sessions.ts';
-import { endStandby } from './restore/standby/remove.ts';
-import { keepStandby } from './restore/standby/standby.ts';
+import { endStandby, keepStandby } from './restore/standby/standby.ts';
 import { transferFields } from './restore/transfer-fields.ts';
 import type { ScenarioIdentity } from './scenario.ts';
 import type { Mover, Points, Restorer, Services } from './services.ts';
-import type { Mirrors } from './source/mirrors.ts';
+import type { ViewDeps } from './source/view.ts';
 import { pointsInUse, removeOrphanedSnapshots } from './volumes/clean/clean.ts';
-import { maintainVolumes } from './volumes/maintain.ts';
+import { maintainVolumes } from './volumes/methods/methods.ts';
 import type { MoverDeps } from './volumes/mover/access.ts';
 import { copiesInRegions, moverOperations } from './volumes/mover/service.ts';
 import { createPvcPreparer } from './volumes/place/prepare-pvcs.ts';
 import { createDriverKnowledge } from './volumes/snapshot/driver-knowledge.ts';
 import { verifyRestoredPvcs } from './volumes/verify/restored-pvcs.ts';
 
-export interface NativeEngineDeps {
+export interface NativeEngineDeps extends ViewDeps {
   readonly store: Store;
-  readonly clock: Clock;
   readonly log: Log;
   /**
-   * The uid of the objective cluster, which identifies the owner of each point in a shared store. Without it, a
+   * The uid of the objective cluster, which identifies the owner of each point in a shared store. If it is unknown, a
    * recreated scenario never removes its earlier points.
    */
-  readonly objective?: string | undefined;
-  /** Shared by all engines in this process, because they may use the same clusters. Defaults to a private instance. */
-  readonly limits?: ClusterLimits;
-  /** Shared by all engines in this process. Without mirrors, every capture reads the whole source. */
-  readonly mirrors?: Mirrors;
-  /** Shared by all engines in this process. Without it, all objects stay in the heap and no size limit applies. */
-  readonly memory?: Memory;
-  /** If absent, the mover is unavailable. */
-  readonly mover?: MoverDeps;
+  readonly objective: string | undefined;
+  /** Shared by all engines in this process, because they may use the same clusters. */
+  readonly limits: ClusterLimits;
+  readonly mover: MoverDeps;
 }
 
-export function nativeServices({
-  store,
-  clock,
-  log,
-  limits = clusterLimits(clock),
-  mirrors,
-  memory,
-  objective,
-  mover,
-}: NativeEngineDeps): Services {
+export function nativeServices(given: NativeEngineDeps): Services {
+  const { store, clock, log, limits, mirrors, memory, objective, mover } = given;
   const busy = new Set<string>();
   const removed = new Set<string>();
   const sweptAt = new Map<string, Instant>();
@@ -99,24 +87,11 @@ export function nativeServices({
     succeeds: store.succeeds,
   });
   const cache: CaptureCache = new Map();
-  const restoreSessions = sessions(clock);
+  const sessionOf = sessions(clock);
   const manifests = createManifestCache();
   const trials = createDriverKnowledge(clock);
   const { samples } = trials;
-  const deps = {
-    store,
-    clock,
-    log,
-    busy,
-    mirrors,
-    memory,
-    cache,
-    manifests,
-    objective,
-    trials,
-    samples,
-    mover,
-  };
+  const deps = { ...given, busy, cache, manifests, trials, samples };
   const open = (name: string, signal: AbortSignal) =>
     openTimed(store, name, clock, signal, retainer(memory, name));
   const engine: Engine = {
@@ -175,9 +150,9 @@ export function nativeServices({
       return removeOrphanedSnapshots({ ...deps, creator, listed, removed }, region, signal);
     },
     preflight: (point, scenario, target, signal) =>
-      preflight(point, scenario, restoreSessions.of(point, limits.limited(target)).target, signal),
+      preflight(point, scenario, sessionOf(point, limits.limited(target)).target, signal),
     restore: (point, keys, scenario, target, options, signal) => {
-      const session = restoreSessions.of(point, limits.limited(target));
+      const session = sessionOf(point, limits.limited(target));
       const creator = creatorFor(scenario);
       const data = session.claims(creator);
       const placing = { point, scenario, target: session.target.cluster, lists: session.lists, data };
@@ -198,7 +173,7 @@ export function nativeServices({
       });
       return restoreObjects({ ...session, point, scenario, options, log, volumes }, keys, signal);
     },
-    ...(mover?.bucket && { regionalCopies: copiesInRegions(deps, creatorFor) }),
+    ...(mover.bucket && { regionalCopies: copiesInRegions(deps, creatorFor) }),
     reconcileStandby: async ({ spec, point: name, access, ...kept }, target, signal) => {
       const opened = { ...(await open(name, signal)), access };
       const point = wantedPoint(opened, spec.resources, spec.replication.transforms);
@@ -223,11 +198,7 @@ export function nativeServices({
     newerPoints: (scenario, query, signal) =>
       findNewerPoints({ ...scenario, objective }, query, deps, signal),
     recordVerification: async (name, verified, signal) => {
-      const problem = await storeProblem(
-        name,
-        () => recordVerification(store, name, verified, signal),
-        signal,
-      );
+      const problem = await storeProblem(name, recordVerification(store, name, verified, signal), signal);
       if (problem !== undefined)
         log.warn({ problem }, 'cannot record the verification of a point in the store');
     },
@@ -238,7 +209,7 @@ export function nativeServices({
     forget: (scenario) => {
       cache.delete(scenarioKey(scenario));
       sweptAt.delete(scenarioKey(scenario));
-      memory?.forget(scenarioKey(scenario));
+      memory.forget(scenarioKey(scenario));
       samples.forget(scenarioKey(scenario));
     },
   };
@@ -246,10 +217,10 @@ export function nativeServices({
     dryRun: (point, scenario, target, before, budget, signal) =>
       dryRunPoint(point, scenario, limits.limited(target), before, budget, signal),
     transferFields: (point, target, signal) =>
-      transferFields(point, restoreSessions.of(point, limits.limited(target)).target, signal),
+      transferFields(point, sessionOf(point, limits.limited(target)).target, signal),
     verifyVolumes: (point, keys, cluster, signal) => {
       const target = limits.limited(cluster);
-      const { lists } = restoreSessions.of(point, target);
+      const { lists } = sessionOf(point, target);
       return verifyRestoredPvcs(point.manifest, keys, { target, lists }, signal);
     },
     removeStandby: (scenario, target, signal) => endStandby(limits.limited(target), scenario, signal),

@@ -20,12 +20,12 @@ import type {
   PointAccess,
   PublishedPoint,
   Regions,
+  Removal,
   VerifyResult,
 } from './engine.ts';
 import type { KeptPoint, NewerPoints, NewerPointsQuery } from './kept-points.ts';
 import type { Verification } from './points/ownership-marker.ts';
 import type { RestoringScenario, ScenarioIdentity, ScenarioName } from './scenario.ts';
-import type { Removal } from './standby-report.ts';
 import type {
   HandOverState,
   Maintained,

@@ -4,7 +4,7 @@
  */
 
 import { KubeError, type KubeErrorCode } from './kube/errors.ts';
-import { DeadlineExceededError } from './runtime/deadline.ts';
+import { DeadlineExceededError, orError } from './runtime/deadline.ts';
 import { StoreError, type StoreErrorCode } from './store/store.ts';
 
 type FailureKind =
@@ -67,6 +67,13 @@ export const isRejection = (error: KubeError): boolean =>
   dependsOnOthers(error) ||
   // A status without a code of its own, such as 405.
   (error.code === 'Malformed' && error.status !== undefined);
+
+/** Resolves to the error if a cluster rejects the request. See {@link isRejection}. @throws any other error */
+export async function orRejection<T>(work: Promise<T>): Promise<T | KubeError> {
+  const result = await orError(work, KubeError);
+  if (result instanceof KubeError && !isRejection(result)) throw result;
+  return result;
+}
 
 /** @throws the signal's reason, and errors that do not come from a request */
 export async function outcomeOf<T>(work: Promise<T>, signal: AbortSignal): Promise<RequestOutcome<T>> {

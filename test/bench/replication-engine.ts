@@ -8,6 +8,7 @@ import { seconds } from '../../src/domain/base/time.ts';
 import { createMirrors } from '../../src/replication/source/mirrors.ts';
 import { systemClock } from '../../src/system/clock.ts';
 import type { Cluster } from '../../src/system/kube/cluster.ts';
+import { unlimitedMemory } from '../../src/system/memory/size-limits.ts';
 import { s3Store } from '../../src/system/store/s3.ts';
 import type { Store } from '../../src/system/store/store.ts';
 import { quiet } from '../e2e/connect.ts';
@@ -50,7 +51,10 @@ export function scenarioOf(namespace: string): DRScenarioSpec {
 
 /** Creates an engine with mirrors, as in the operator. @param stop ends its watches */
 export function mirroredEngine(store: Store, stop: AbortSignal): AllServices {
-  const mirrors = createMirrors({ clock: systemClock, log: quiet }, stop);
+  const mirrors = createMirrors(
+    { clock: systemClock, log: quiet, limit: unlimitedMemory().limits.scenario },
+    stop,
+  );
   return nativeEngine({ store, clock: systemClock, log: quiet, mirrors });
 }
 

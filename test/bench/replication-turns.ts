@@ -4,7 +4,7 @@ import type { KubeObject } from '../../src/api/object.ts';
 import { millis } from '../../src/domain/base/time.ts';
 import { systemClock } from '../../src/system/clock.ts';
 import type { Cluster } from '../../src/system/kube/cluster.ts';
-import { createIfAbsent } from '../../src/system/kube/create-if-absent.ts';
+import { createIfAbsent } from '../../src/system/kube/requests.ts';
 import type { World } from './replication-world.ts';
 
 const signal = new AbortController().signal;

@@ -366,9 +366,9 @@ export const SAFEGUARDS: Record<string, Safeguard> = {
         to: '{}',
       },
       {
-        file: 'src/replication/capture/check-stored-point.ts',
-        from: 'await checkPoint(store, name, digest, signal);',
-        to: '',
+        file: 'src/replication/capture/capture-cache.ts',
+        from: 'checkPoint(store, name, digest, signal)',
+        to: 'Promise.resolve()',
       },
     ],
   },
@@ -424,7 +424,7 @@ export const SAFEGUARDS: Record<string, Safeguard> = {
     edits: [
       {
         file: 'src/replication/replicators/contract/replicator.ts',
-        from: "answer.role === 'Primary' && standby !== 'Fenced'",
+        from: "answer.role === 'Primary' && overwritable !== 'Fenced'",
         to: 'false',
       },
     ],

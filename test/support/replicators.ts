@@ -9,6 +9,7 @@ export const NO_REPLICATOR_SERVICES: ReplicatorServices = {
   secrets: async () => undefined,
   signingKey: async (_, name) => ({ kind: 'unreadable', message: `there is no Secret ${name}` }),
   allowedUrls: () => undefined,
+  objectiveUid: undefined,
   random: () => 0,
   network: systemNetwork(systemClock),
   openBucket: (location, secrets) => s3Bucket(location, { secrets, clock: systemClock, random: () => 0 }),

@@ -2,13 +2,47 @@
 
 import type { Engine } from '../../src/replication/engine.ts';
 import { type NativeEngineDeps, nativeServices } from '../../src/replication/native.ts';
+import { clusterLimits } from '../../src/replication/restore/cluster-limits.ts';
 import type { Mover, Points, Restorer, Services } from '../../src/replication/services.ts';
+import type { MoverDeps } from '../../src/replication/volumes/mover/access.ts';
+import { createTransfers } from '../../src/replication/volumes/transfers.ts';
+import { unlimitedMemory } from '../../src/system/memory/size-limits.ts';
+import { createSlots } from '../../src/system/runtime/slots.ts';
+import type { Store } from '../../src/system/store/store.ts';
 import { UnexpectedCallError } from './region.ts';
+import { directoryStore } from './store/directory-store.ts';
 import { withTestKey } from './store/keyring.ts';
 
 export type AllServices = Engine & Points & Restorer & Mover;
 
-export function nativeEngine(deps: NativeEngineDeps): AllServices {
+/** The mover of a store in a directory. It starts no Pods. */
+export const moverWithoutBucket = ({
+  clock,
+  log,
+  store = directoryStore('/unused'),
+}: Pick<MoverDeps, 'clock' | 'log'> & { readonly store?: Store }): MoverDeps => ({
+  secrets: async () => undefined,
+  random: () => 0,
+  slots: createSlots(),
+  transfers: createTransfers(clock, () => undefined),
+  autoscalingOf: () => undefined,
+  store,
+  bucket: undefined,
+  clock,
+  log,
+});
+
+/** By default it has no watches, no size limits, no objective cluster and no bucket. */
+export function nativeEngine(
+  given: Pick<NativeEngineDeps, 'store' | 'clock' | 'log'> & Partial<NativeEngineDeps>,
+): AllServices {
+  const defaults = { mirrors: undefined, memory: unlimitedMemory(), objective: undefined };
+  const deps = {
+    ...defaults,
+    limits: clusterLimits(given.clock),
+    mover: moverWithoutBucket(given),
+    ...given,
+  };
   const { engine, points, restorer, mover } = nativeServices({ ...deps, store: withTestKey(deps.store) });
   return { ...engine, ...points, ...restorer, ...mover };
 }

@@ -9,6 +9,7 @@ import { clusterLimits } from '../../src/replication/restore/cluster-limits.ts';
 import { createTransfers } from '../../src/replication/volumes/transfers.ts';
 import { systemClock } from '../../src/system/clock.ts';
 import type { Cluster, Principal } from '../../src/system/kube/cluster.ts';
+import { unlimitedMemory } from '../../src/system/memory/size-limits.ts';
 import { createSlots } from '../../src/system/runtime/slots.ts';
 import { type MemoryCluster, memoryCluster } from './memory-cluster.ts';
 import { silent } from './silent-log.ts';
@@ -97,6 +98,8 @@ export function teamWorld(storeDir: string, policy = OPEN_TO_ALL) {
   const [clock, store] = [systemClock, directoryStore(storeDir)];
   const opened: StoreSpec[] = [];
   const access = createScenarioAccess({
+    mirrors: undefined,
+    memory: unlimitedMemory(),
     clusters: {
       objective: west.cluster,
       region: (name) => ({ kind: 'available', cluster: (name === 'west' ? west : north).cluster }),
@@ -121,6 +124,7 @@ export function teamWorld(storeDir: string, policy = OPEN_TO_ALL) {
       random: Math.random,
       slots: createSlots(),
       transfers: createTransfers(clock, () => undefined),
+      autoscalingOf: () => undefined,
     },
     limits: clusterLimits(clock),
     objective: undefined,

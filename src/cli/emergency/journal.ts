@@ -13,7 +13,7 @@ import { subjectOf } from '../../domain/records/journal/step-kinds.ts';
 import { liveObjects } from '../../recovery/fencing/divergence/leftover-objects.ts';
 import type { ScenarioName } from '../../replication/scenario.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
-import { createIfAbsent } from '../../system/kube/create-if-absent.ts';
+import { createIfAbsent } from '../../system/kube/requests.ts';
 import { NAMESPACES, SECRETS } from '../../system/kube/resource-types.ts';
 
 const successor = z.object({ namespace: z.string(), name: z.string(), spec: drScenarioSpec });

@@ -5,14 +5,15 @@ import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
 import { drExecutionReconciler } from '../../controllers/dr-execution/controller.ts';
 import { type ExecutionDeps, standaloneDeps } from '../../controllers/dr-execution/deps.ts';
 import { createHookRuns, HOOKS_DEADLINE } from '../../controllers/dr-execution/running/hook-runs.ts';
+import { platformReads } from '../../controllers/shared-controllers.ts';
 import { type Clock, seconds } from '../../domain/base/time.ts';
 import { OPEN_TO_ALL } from '../../domain/records/access/grant.ts';
 import type { Outside } from '../../outside/outside.ts';
 import { externalDnsPublisher } from '../../recovery/dns/external-dns.ts';
 import type { OpenPoint } from '../../replication/engine.ts';
 import { createEngines } from '../../replication/engines.ts';
-import { withConfirmation } from '../../replication/points/confirmation.ts';
 import { summaryOf } from '../../replication/points/list.ts';
+import { withConfirmation } from '../../replication/points/ownership-marker.ts';
 import { clusterLimits } from '../../replication/restore/cluster-limits.ts';
 import { createTransfers } from '../../replication/volumes/transfers.ts';
 import type { Cluster, Clusters } from '../../system/kube/cluster.ts';
@@ -21,6 +22,7 @@ import { after, type Key } from '../../system/kube/controller/reconciler.ts';
 import { createWorkQueue, RETRY_BACKOFF } from '../../system/kube/controller/work-queue.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { unobservedReconciles } from '../../system/kube/observers.ts';
+import { unlimitedMemory } from '../../system/memory/size-limits.ts';
 import { isRejection } from '../../system/request-outcome.ts';
 import type { Random } from '../../system/runtime/backoff.ts';
 import { FINISHED } from '../../system/runtime/deadline.ts';
@@ -105,7 +107,15 @@ function executionDeps(deps: EmergencyDeps): Omit<ExecutionDeps, 'hooks' | 'life
     clock,
     log,
     limits: clusterLimits(clock),
-    moverServices: { secrets, random, slots: createSlots(), transfers: createTransfers(clock, ignore) },
+    mirrors: undefined,
+    memory: unlimitedMemory(),
+    moverServices: {
+      secrets,
+      random,
+      slots: createSlots(),
+      transfers: createTransfers(clock, ignore),
+      autoscalingOf: () => undefined,
+    },
     // Acting as the operator that made the point lets the recovery use its pre-filled volumes.
     objective: objectiveUid,
   });
@@ -137,12 +147,14 @@ function executionDeps(deps: EmergencyDeps): Omit<ExecutionDeps, 'hooks' | 'life
     store: () => store,
     isReleased: (label, signal) => isReleasedInStore(label, store, signal),
     announcer: externalDnsPublisher(objective),
+    platforms: platformReads(clock),
     replicatorServices: {
       secrets,
       random,
       network: outside.network,
       openBucket: outside.openBucket,
       allowedUrls: () => undefined,
+      objectiveUid: undefined,
       signingKey: async (_, secretName) => ({
         kind: 'unreadable',
         message: `Secret ${secretName} is in the objective cluster`,

@@ -6,10 +6,9 @@ import { latestCandidates } from '../../domain/executions/admission/choose-point
 import { type OpenPoint, PointDamagedError } from '../../replication/engine.ts';
 import type { PointSummary } from '../../replication/kept-points.ts';
 import { HOLDS, MANIFESTS, nameOfKey, nameStem, stamp, stampIn } from '../../replication/points/layout.ts';
-import { summaryOf } from '../../replication/points/list.ts';
+import { holdReason, summaryOf } from '../../replication/points/list.ts';
 import { readManifest } from '../../replication/points/manifest-file.ts';
 import { openPoint } from '../../replication/points/points.ts';
-import { holdReason } from '../../replication/points/retention-holds.ts';
 import type { ScenarioName } from '../../replication/scenario.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';
 import type { Store } from '../../system/store/store.ts';

@@ -9,7 +9,7 @@ import { conditionOf } from '../../domain/objects/status.ts';
 import { writtenRules } from '../../domain/records/access/grant.ts';
 import { leaseNameOf } from '../../domain/records/scenario/shards.ts';
 import { leaseLock } from '../../system/kube/controller/lease-lock.ts';
-import { createIfAbsent } from '../../system/kube/create-if-absent.ts';
+import { createIfAbsent } from '../../system/kube/requests.ts';
 import { DEPLOYMENTS, PODS } from '../../system/kube/resource-types.ts';
 import { FIRST_KEY_ACTIONS } from '../commands/key-command.ts';
 import { REGIONS } from '../connection/read-overview.ts';

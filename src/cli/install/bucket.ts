@@ -7,7 +7,7 @@ import { bucketOf, bucketUrl, isBucket } from '../../domain/objects/point-format
 import { nameOfKey, stampIn } from '../../replication/points/layout.ts';
 import { RECORDS } from '../../replication/points/records.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
-import { secretReader } from '../../system/kube/secrets.ts';
+import { secretReader } from '../../system/kube/requests.ts';
 import { type Store, StoreError } from '../../system/store/store.ts';
 import type { CliContext } from '../context.ts';
 import { parseStore } from '../recover/store-options.ts';

@@ -2,7 +2,7 @@
 import { textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { CHECK_NAMESPACE } from '../../domain/objects/own-names.ts';
-import { createIfAbsent } from '../../system/kube/create-if-absent.ts';
+import { createIfAbsent } from '../../system/kube/requests.ts';
 import { CONFIG_MAPS, SERVICE_ACCOUNTS } from '../../system/kube/resource-types.ts';
 import { findTokenSecret } from '../region/token.ts';
 import type { Action } from './actions.ts';

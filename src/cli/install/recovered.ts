@@ -9,7 +9,7 @@ import { bucketUrl } from '../../domain/objects/point-format/store-url.ts';
 import { writtenRules } from '../../domain/records/access/grant.ts';
 import { accessProblem } from '../../domain/records/access/spec.ts';
 import { scenarioKeyOf } from '../../domain/records/scenario/facts.ts';
-import { createIfAbsent } from '../../system/kube/create-if-absent.ts';
+import { createIfAbsent } from '../../system/kube/requests.ts';
 import { SCENARIOS } from '../connection/read-scenario.ts';
 import { markContinued, type Successor } from '../emergency/journal.ts';
 import { policyOf } from './access.ts';

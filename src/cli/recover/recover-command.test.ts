@@ -11,8 +11,8 @@ import { directoryStore } from '../../../test/support/store/directory-store.ts';
 import { withoutKey } from '../../../test/support/store/keyring.ts';
 import { MASS_DELETION_MARKER } from '../../domain/data/points/source-losses.ts';
 import { recordPrefix } from '../../replication/points/layout.ts';
+import { holdPoint } from '../../replication/points/list.ts';
 import { RECORDS } from '../../replication/points/records.ts';
-import { holdPoint } from '../../replication/points/retention-holds.ts';
 
 test('recover changes nothing if a move record is damaged and the target has Pods', async () => {
   const { signal } = new AbortController();

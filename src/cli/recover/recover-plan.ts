@@ -19,8 +19,8 @@ import { replicatorsOf } from '../../domain/records/scenario/replicator-subjects
 import { oriented, reversedSpec } from '../../domain/records/scenario/reverse-replication.ts';
 import { readFence } from '../../recovery/fencing/fence.ts';
 import type { OpenPoint } from '../../replication/engine.ts';
-import { withConfirmation } from '../../replication/points/confirmation.ts';
 import { readOwnerRecord } from '../../replication/points/owner-records.ts';
+import { withConfirmation } from '../../replication/points/ownership-marker.ts';
 import type { ScenarioIdentity, ScenarioName } from '../../replication/scenario.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { announcement, type YesOption } from '../commands/confirm.ts';

@@ -7,23 +7,23 @@ import type { DRExecutionStatus, StepStatus } from '../../api/v1alpha1/dr-execut
 import type { Findings } from '../../api/v1alpha1/dr-execution-report.ts';
 import { between, type Millis, millis, type Tick } from '../../domain/base/time.ts';
 import type { Refusal } from '../../domain/executions/admission/admit.ts';
-import { type StoreFacts } from '../../domain/executions/admission/available-points.ts';
+import type { StoreFacts } from '../../domain/executions/admission/available-points.ts';
 import type { CompiledReadiness } from '../../domain/graph/user-rules/compile.ts';
-import { type PointManifest } from '../../domain/objects/point-format/point.ts';
+import type { PointManifest } from '../../domain/objects/point-format/point.ts';
 import type { Observation } from '../../domain/records/journal/reducer.ts';
 import type { RefillMemory, RefillState } from '../../recovery/refill/plan.ts';
 import type { StartMemory } from '../../recovery/startup/context.ts';
 import type { DryRunProgress } from '../../replication/apply-outcome.ts';
-import type { Reading } from '../../replication/capture/saved-reading.ts';
+import type { Reading } from '../../replication/capture/baselines.ts';
 import type { Imported, OpenPoint, TransformedPoint } from '../../replication/engine.ts';
 import type { KeptPoint } from '../../replication/kept-points.ts';
 import type { Principal } from '../../system/kube/cluster.ts';
 import { FINISHED } from '../../system/runtime/deadline.ts';
 import { type BackgroundRead, createBackgroundRead } from '../background-read.ts';
-import { type ActWorld } from './gather.ts';
+import type { ActWorld } from './gather.ts';
 import type { Subscription } from './running/readiness-watches.ts';
 import { createStepRuns, type StepRuns } from './running/step-runs.ts';
-import { type FoundScenario } from './scenario-of.ts';
+import type { FoundScenario } from './scenario-of.ts';
 
 export interface Cache {
   /** Aborted when the execution is forgotten. It cancels the reads of `point` and `run`. */

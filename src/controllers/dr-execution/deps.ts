@@ -23,7 +23,7 @@ import type { ReadinessWatches } from './running/readiness-watches.ts';
 import { createWorkloadThrottle, type WorkloadThrottle } from './running/workload-throttle.ts';
 
 export interface ExecutionDeps
-  extends Deps<'objective' | 'cachedObjective' | 'objectiveUid' | 'accessPolicy' | 'transfers'>,
+  extends Deps<'objective' | 'cachedObjective' | 'objectiveUid' | 'accessPolicy' | 'transfers' | 'platforms'>,
     Deps<'announcer' | 'authority' | 'resolveHost' | 'clock' | 'log' | 'events' | 'lifetime'> {
   readonly clusters: Clusters;
   readonly engine: (spec: DRScenarioSpec) => Engine;

@@ -6,6 +6,7 @@ import { servicesOf } from '../../../test/support/services.ts';
 import { silent } from '../../../test/support/silent-log.ts';
 import { createMetrics } from '../../reporting/metrics/metrics.ts';
 import { createWorkQueue } from '../../system/kube/controller/work-queue.ts';
+import { platformReads } from '../shared-controllers.ts';
 import { createScenarioJobs } from './jobs.ts';
 
 test('each job has its own queue, under the name that metrics and dashboards use', () => {
@@ -23,6 +24,7 @@ test('each job has its own queue, under the name that metrics and dashboards use
     outlines: new Map(),
     replicatorServices: NO_REPLICATOR_SERVICES,
     announcer: { announce: unused },
+    platforms: platformReads(manualClock()),
     authority: { ask: unused, claims: unused },
     resolveHost: unused,
     events: { record: unused },

@@ -48,7 +48,7 @@ import { retainedVolumesFeature } from './volumes/retained.ts';
 export interface ScenarioJobsDeps
   extends Omit<RunCaptureDeps, 'clusters'>,
     ReplicatorDeps,
-    Pick<FencingDeps, 'isGroupBusy' | 'holderOf'>,
+    Pick<FencingDeps, 'isGroupBusy' | 'holderOf' | 'platforms'>,
     Deps<'restorer' | 'mover' | 'storeAt' | 'authority' | 'resolveHost' | 'transfers' | 'events'> {
   /** Receives the key of a scenario when one of its jobs has a new result. */
   readonly scenarios: Pick<WorkQueue, 'add'>;

@@ -26,7 +26,7 @@ import {
 } from '../../domain/views/notify/subscriptions.ts';
 import { postToReplicas } from '../../reporting/notify/messages.ts';
 import type { Posted } from '../../reporting/notify/post.ts';
-import type { AddressesOf } from '../../system/dns/host-addresses.ts';
+import type { AddressesOf } from '../../system/dns/resolver.ts';
 import { done, keyText, type Next } from '../../system/kube/controller/reconciler.ts';
 import { CONFIG_MAPS } from '../../system/kube/resource-types.ts';
 import type { Deps, Watched } from '../deps.ts';

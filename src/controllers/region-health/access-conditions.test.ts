@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { partialCluster } from '../../../test/support/region.ts';
 import { findCondition, withConditions } from '../../domain/base/conditions.ts';
 import { instant, tick } from '../../domain/base/time.ts';
-import { credentialsExpiry } from '../../system/kube/client/credentials-expiry.ts';
+import { credentialsExpiry } from '../../system/kube/client/certificates.ts';
 import type { ClusterAccess } from '../../system/kube/cluster.ts';
 import { accessConditions } from './access-conditions.ts';
 import type { ControlPlaneCheck } from './control-plane.ts';

@@ -6,7 +6,7 @@
 import type { RegionHealthReason } from '../../api/v1alpha1/reasons/region-health.ts';
 import type { ConditionUpdate } from '../../domain/base/conditions.ts';
 import { elapsed, type Instant, minutes, toRfc3339 } from '../../domain/base/time.ts';
-import type { CredentialsExpiry } from '../../system/kube/client/credentials-expiry.ts';
+import type { CredentialsExpiry } from '../../system/kube/client/certificates.ts';
 import { gkeEndpointHint } from '../../system/kube/regions/region-access.ts';
 import type { RegionCache } from './cache.ts';
 import type { RegionCheckResults } from './gather.ts';

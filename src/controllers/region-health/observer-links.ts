@@ -12,7 +12,7 @@ import type { ObserverReading } from '../../domain/executions/health/eligible-vo
 import { type Connection, parseKubeconfig } from '../../system/kube/client/kubeconfig.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { KubeError, type KubeErrorCode } from '../../system/kube/errors.ts';
-import { secretReader } from '../../system/kube/secrets.ts';
+import { secretReader } from '../../system/kube/requests.ts';
 import { DeadlineExceededError, withinDeadline } from '../../system/runtime/deadline.ts';
 import { resourceOf } from '../resources.ts';
 

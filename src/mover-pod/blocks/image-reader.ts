@@ -75,10 +75,6 @@ export class ImageReader {
     return layers.map((layer) => fileOf(layer, 'index')).filter((file) => !existsSync(this.pathOf(file)));
   }
 
-  fetchIndexes(layers: readonly Layer[]): Promise<void> {
-    return this.fetch(this.missingIndexes(layers));
-  }
-
   indexOf(layer: Layer): LayerIndex {
     const bytes = this.#read(fileOf(layer, 'index'));
     if (bytes.length !== layer.blocks * INDEX_ENTRY) throw damaged(fileOf(layer, 'index'));

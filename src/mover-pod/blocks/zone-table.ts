@@ -34,7 +34,7 @@ export class ZoneTable {
     this.#layers.fill(0, 0, this.#zone.end - this.#zone.start);
     this.#zone = zone;
     if (files === undefined) return;
-    await files.fetchIndexes(layers);
+    await files.fetch(files.missingIndexes(layers));
     for (const layer of layers) {
       const index = files.indexOf(layer);
       for (let entry = 0; entry < layer.blocks; entry += 1)

@@ -15,11 +15,11 @@ import { HELPER_NAME } from '../../domain/objects/own-names.ts';
 import { podsFor } from '../../replication/hooks/pods.ts';
 import { MAX_RESPONSE_BYTES } from '../../system/kube/client/service-proxy.ts';
 import type { Cluster, ServiceRequest, ServiceResponse } from '../../system/kube/cluster.ts';
-import { createIfAbsent } from '../../system/kube/create-if-absent.ts';
 import { listEndpointSlices } from '../../system/kube/endpoint-slices.ts';
 import { KubeError } from '../../system/kube/errors.ts';
-import { getOne } from '../../system/kube/requests.ts';
+import { createIfAbsent, getOne } from '../../system/kube/requests.ts';
 import { JOBS, SERVICES } from '../../system/kube/resource-types.ts';
+import { orError } from '../../system/runtime/deadline.ts';
 import { listHelperPods } from './verify-isolation.ts';
 
 /** Locates the resources of the DR test. */
@@ -62,11 +62,7 @@ export function runCheck(
 }
 
 /** Parses `namespace/name:port`. */
-function parseReference(text: string): {
-  readonly namespace: string;
-  readonly name: string;
-  readonly port: string | undefined;
-} {
+function parseReference(text: string) {
   const [namespace = '', rest = ''] = text.split('/');
   const [name = '', port] = rest.split(':');
   return { namespace, name, port };
@@ -132,17 +128,13 @@ async function command(
   const result = await target.exec(pod, { container: pod.container, command: [...words], timeout }, signal);
   const excerpt = result.output === '' ? '' : `: ${beginningOf(result.output)}`;
   const where = `in Pod ${pod.name}`;
-  switch (result.kind) {
-    case 'exited':
-      return {
-        kind: result.code === 0 ? 'good' : 'not-yet',
-        message: `exited with code ${result.code} ${where}${excerpt}`,
-      };
-    case 'not-started':
-      return { kind: 'bad', message: `could not be started ${where}: ${result.message}` };
-    case 'timed-out':
-      break;
-  }
+  if (result.kind === 'not-started')
+    return { kind: 'bad', message: `could not be started ${where}: ${result.message}` };
+  if (result.kind === 'exited')
+    return {
+      kind: result.code === 0 ? 'good' : 'not-yet',
+      message: `exited with code ${result.code} ${where}${excerpt}`,
+    };
   return { kind: 'not-yet', message: `did not finish within ${formatDuration(timeout)} ${where}${excerpt}` };
 }
 
@@ -170,19 +162,17 @@ async function runJob(
   );
   const job = await getOne(target, JOBS, { namespace, name }, signal);
   if (job === undefined) {
-    const metadata = { namespace, name };
     // Nothing cleans up a production namespace, and after a rollback the Job must not keep running there.
     const expiry = productionRun !== undefined && {
       activeDeadlineSeconds: Math.ceil(checkTimeout(check) / 1000),
       ttlSecondsAfterFinished: PRODUCTION_JOB_TTL_SECONDS,
     };
-    const newJob = {
-      apiVersion: 'batch/v1',
-      kind: 'Job',
-      metadata,
-      spec: { ...fieldsAt(template, 'spec'), ...expiry },
-    };
-    await createIfAbsent(newJob, target, signal);
+    const spec = { ...fieldsAt(template, 'spec'), ...expiry };
+    await createIfAbsent(
+      { apiVersion: 'batch/v1', kind: 'Job', metadata: { namespace, name }, spec },
+      target,
+      signal,
+    );
   }
   const ended = arrayAt(job, 'status', 'conditions').find(
     (condition) =>
@@ -279,28 +269,15 @@ async function requestFrom(
 ): Promise<ServiceResponse | string> {
   // Node.js treats header names as case-insensitive, and the last one wins.
   const all = { ...(body !== undefined && { 'content-type': 'application/json' }), ...headers };
-  const options: HelperRequest = {
-    ...endpoint,
-    scheme,
-    method,
-    path,
-    headers: all,
-    body,
-    timeout,
-    maxResponseBytes: MAX_RESPONSE_BYTES,
-  };
+  const request = { scheme, method, path, headers: all, body, timeout };
+  const options: HelperRequest = { ...endpoint, ...request, maxResponseBytes: MAX_RESPONSE_BYTES };
   // Kubernetes does not expand variables in an exec command, so the options arrive unchanged.
   const command = ['node', '-e', SEND_REQUEST_PROGRAM, JSON.stringify(options)];
   const exec = { container: HELPER_NAME, command, timeout, maxOutputBytes: 2 * MAX_RESPONSE_BYTES };
-  try {
-    const result = await target.exec({ namespace, name }, exec, signal);
-    if (result.kind === 'not-started') return result.message;
-    if (result.kind === 'timed-out') return 'no response in time';
-    if (result.code !== 0) return result.output;
-    const [status, content = ''] = result.output.split(' ');
-    return { status: Number(status), text: Buffer.from(content, 'base64').toString() };
-  } catch (error) {
-    if (!(error instanceof KubeError)) throw error;
-    return error.message;
-  }
+  const result = await orError(target.exec({ namespace, name }, exec, signal), KubeError);
+  if (result instanceof KubeError || result.kind === 'not-started') return result.message;
+  if (result.kind === 'timed-out') return 'no response in time';
+  if (result.code !== 0) return result.output;
+  const [status, content = ''] = result.output.split(' ');
+  return { status: Number(status), text: Buffer.from(content, 'base64').toString() };
 }

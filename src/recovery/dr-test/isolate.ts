@@ -12,7 +12,7 @@ import {
   hostsOf,
 } from '../../domain/executions/dr-test/allowed-egress.ts';
 import { dnsAliases, helperNamespace } from '../../domain/executions/dr-test/isolation-helper.ts';
-import { type JointNetwork } from '../../domain/executions/dr-test/joint-network.ts';
+import type { JointNetwork } from '../../domain/executions/dr-test/joint-network.ts';
 import {
   apiClientPolicy,
   egressPolicy,
@@ -28,10 +28,9 @@ import {
 } from '../../domain/records/access/grant.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { grantOf } from '../../system/kube/confined-cluster.ts';
-import { createIfAbsent } from '../../system/kube/create-if-absent.ts';
 import { apiServers } from '../../system/kube/endpoint-slices.ts';
 import { KubeError } from '../../system/kube/errors.ts';
-import { typeOf } from '../../system/kube/requests.ts';
+import { createIfAbsent } from '../../system/kube/requests.ts';
 import { NAMESPACES, SERVICES } from '../../system/kube/resource-types.ts';
 import { type DrTestOwner, drTestMetadata } from './ownership.ts';
 import { type Isolation, type ProbeSettings, verifyIsolation } from './verify-isolation.ts';
@@ -61,9 +60,8 @@ export async function isolate(
   const { id, probe, egress, joint } = sandbox;
   const [[first, metadata] = ['', {}]] = sandbox.namespaces;
   // Never create a namespace that could not be deleted. Deleting a nonexistent one only tests the permission.
-  const type = await typeOf(target, NAMESPACES, signal);
-  const isNew = type !== undefined && (await target.get(type, { name: first }, signal)) === undefined;
-  if (isNew) await target.remove(type, { name: first }, signal);
+  if ((await target.get(NAMESPACES, { name: first }, signal)) === undefined)
+    await target.remove(NAMESPACES, { name: first }, signal);
   const namespaces = new Map(sandbox.namespaces);
   // The helper's namespace needs the same labels to pass the cluster's admission policies.
   if (probe !== undefined) namespaces.set(helperNamespace(id), metadata);

@@ -13,7 +13,7 @@ import { settingsIn } from '../../replication/volumes/mover/access.ts';
 import { removeStaging } from '../../replication/volumes/mover/cleanup.ts';
 import { deleteVolume, discardVolumeOf } from '../../replication/volumes/persistent-volumes.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
-import { listOf, patchOne, typeOf } from '../../system/kube/requests.ts';
+import { listOf, patchOne, removeNamed } from '../../system/kube/requests.ts';
 import { NAMESPACES, PERSISTENT_VOLUMES, PODS, PVCS } from '../../system/kube/resource-types.ts';
 import { outcomeOf } from '../../system/request-outcome.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';
@@ -48,13 +48,12 @@ export async function removeDrTest(
   signal: AbortSignal,
 ): Promise<string | undefined> {
   const namespaces = await listDrTestNamespaces(target, id, signal);
-  const type = await typeOf(target, NAMESPACES, signal);
   await inParallel(namespaces, PARALLEL, async ({ metadata: { name, uid, deletionTimestamp } }) => {
-    if (type === undefined || deletionTimestamp !== undefined) return;
+    if (deletionTimestamp !== undefined) return;
     const pvcs = await listOf(target, PVCS, { namespace: name }, signal);
     // The mover's volumes are older than the PVCs that they were handed to.
     await inParallel(pvcs, PARALLEL, (pvc) => discardVolumeOf(pvc, target, signal, isProvisioned));
-    await target.remove(type, { name }, signal, uid === undefined ? {} : { uid });
+    await target.remove(NAMESPACES, { name }, signal, uid === undefined ? {} : { uid });
   });
   // A namespace goes without this too, if slowly. The next call repeats what has failed.
   const remaining = await inParallel(namespaces, PARALLEL, async (namespace) => {
@@ -102,13 +101,12 @@ async function hasten(deleted: KubeObject, target: Cluster, signal: AbortSignal)
 /** Deletes the imported snapshot contents. The underlying snapshots are kept. @throws KubeError */
 async function removeImports(target: Cluster, id: string, signal: AbortSignal): Promise<void> {
   const labelSelector = `${SCENARIO_LABEL}=${scenarioLabel(drTestIdentity(id))}`;
-  for (const kind of [CONTENT, GROUP_CONTENT]) {
-    const type = await typeOf(target, kind, signal);
-    const contents = await listOf(target, kind, { labelSelector }, signal);
-    await inParallel(contents, PARALLEL, async ({ metadata: { name } }) => {
-      if (type !== undefined) await target.remove(type, { name }, signal);
-    });
-  }
+  for (const kind of [CONTENT, GROUP_CONTENT])
+    await inParallel(
+      await listOf(target, kind, { labelSelector }, signal),
+      PARALLEL,
+      ({ metadata: { name } }) => removeNamed(target, kind, { name }, signal),
+    );
 }
 
 /** A namespace's conditions explain what blocks its deletion. */

@@ -30,8 +30,7 @@ import { selectorText } from '../../domain/objects/labels.ts';
 import { HELPER_NAME } from '../../domain/objects/own-names.ts';
 import { conditionOf } from '../../domain/objects/status.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
-import { createIfAbsent } from '../../system/kube/create-if-absent.ts';
-import { getOne, listOf, typeOf } from '../../system/kube/requests.ts';
+import { createIfAbsent, getOne, listOf, typeOf } from '../../system/kube/requests.ts';
 import { DEPLOYMENTS, PODS, SERVICES } from '../../system/kube/resource-types.ts';
 import { tolerationsIn } from '../../system/kube/tolerations.ts';
 
@@ -68,17 +67,11 @@ const OVERRIDE_HINT = "set the DRScenario's spec.verification.withoutIsolation t
 
 /** @throws KubeError */
 export async function verifyIsolation(
-  {
-    id,
-    namespaces,
-    aliases,
-    hosts,
-    resolveIn,
-    probe: { pullSecret, withoutIsolation, ...probe },
-  }: Verification,
+  { id, namespaces, aliases, hosts, resolveIn, probe: wanted }: Verification,
   target: Cluster,
   signal: AbortSignal,
 ): Promise<NotReady | { readonly kind: 'closed'; readonly hosts: HostAddresses }> {
+  const { pullSecret, withoutIsolation, ...probe } = wanted;
   const createInEach = async (build: (namespace: string) => KubeObject) => {
     for (const namespace of namespaces) await createIfAbsent(build(namespace), target, signal);
   };

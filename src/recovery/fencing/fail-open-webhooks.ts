@@ -57,14 +57,8 @@ export async function parkWebhooks(
     const names = arrayAt(configuration, 'webhooks')
       .filter(wouldRefuse)
       .flatMap((webhook) => textAt(webhook, 'name') ?? []);
-    if (names.length > 0)
-      await setPolicy(
-        cluster,
-        configuration,
-        [...new Set([...parkedIn(configuration), ...names])],
-        'Ignore',
-        signal,
-      );
+    const parked = [...new Set([...parkedIn(configuration), ...names])];
+    if (names.length > 0) await setPolicy(cluster, configuration, parked, 'Ignore', signal);
   }
 }
 
@@ -99,10 +93,6 @@ function setPolicy(
     );
   const annotations = { [PARKED_ANNOTATION]: failurePolicy === 'Ignore' ? names.join() : null };
   const patch = { metadata: { resourceVersion: metadata.resourceVersion, annotations }, webhooks };
-  return cluster.mergePatch(
-    kind === MUTATING_WEBHOOKS.kind ? MUTATING_WEBHOOKS : VALIDATING_WEBHOOKS,
-    metadata,
-    patch,
-    signal,
-  );
+  const type = kind === MUTATING_WEBHOOKS.kind ? MUTATING_WEBHOOKS : VALIDATING_WEBHOOKS;
+  return cluster.mergePatch(type, metadata, patch, signal);
 }

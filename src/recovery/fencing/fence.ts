@@ -11,8 +11,8 @@ import { sparedNote } from '../../domain/executions/fencing/state.ts';
 import { type DataSettings, onlyCopiesIn } from '../../domain/executions/protection/inventory.ts';
 import type { ScenarioName } from '../../replication/scenario.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
-import { createIfAbsent } from '../../system/kube/create-if-absent.ts';
 import { KubeError } from '../../system/kube/errors.ts';
+import { createIfAbsent } from '../../system/kube/requests.ts';
 import {
   ADMISSION_POLICIES,
   ADMISSION_POLICY_BINDINGS,

@@ -39,10 +39,9 @@ export async function inheritObjects(
   };
   const found = await listScenarioObjects(cluster, holder, undefined, new Set(), signal);
   const patch = { metadata: { labels: { [SCENARIO_LABEL]: scenarioLabel(scenario) } } };
-  await inParallel(
-    [...found.values()].filter(({ object }) => isInherited(object)),
-    MAX_PARALLEL_REQUESTS,
-    ({ type, object }) => cluster.mergePatch(type, object.metadata, patch, signal),
+  const inherited = [...found.values()].filter(({ object }) => isInherited(object));
+  await inParallel(inherited, MAX_PARALLEL_REQUESTS, ({ type, object }) =>
+    cluster.mergePatch(type, object.metadata, patch, signal),
   );
   await inheritVolumes(place, holder, namespaces, signal);
 }

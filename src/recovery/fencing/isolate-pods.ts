@@ -13,8 +13,7 @@ import { isCustom } from '../../domain/objects/kinds.ts';
 import { claimNamesOf } from '../../domain/objects/pod-template.ts';
 import { hasTerminated } from '../../domain/objects/status.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
-import { createIfAbsent } from '../../system/kube/create-if-absent.ts';
-import { listIn } from '../../system/kube/requests.ts';
+import { createIfAbsent, findOne, listIn } from '../../system/kube/requests.ts';
 import { NETWORK_POLICIES, PODS } from '../../system/kube/resource-types.ts';
 
 /** The labels and owners that the Pod had, as JSON. */
@@ -72,8 +71,8 @@ async function remainingOperators(cluster: Cluster, { metadata }: KubeObject, si
   const { namespace = '', ownerReferences = [] } = metadata;
   const remaining = ownerReferences.map(async (owner) => {
     const ref = { group: groupOf(owner.apiVersion), kind: owner.kind, namespace, name: owner.name };
-    const type = isCustom(ref.group) ? await cluster.typeFor(ref, signal) : undefined;
-    const { uid, deletionTimestamp } = (type && (await cluster.get(type, ref, signal)))?.metadata ?? {};
+    const live = isCustom(ref.group) ? await findOne(cluster, ref, ref, signal) : undefined;
+    const { uid, deletionTimestamp } = live?.metadata ?? {};
     // Blocking an owner's deletion can need a permission on its finalizers.
     return uid === owner.uid && deletionTimestamp === undefined
       ? [{ ...owner, blockOwnerDeletion: false }]
@@ -102,13 +101,10 @@ export const blocksReturn = (pod: KubeObject): boolean =>
   controllerOf(pod)?.kind !== 'ReplicaSet' || claimNamesOf(at(pod, 'spec')).length > 0;
 
 /** @throws KubeError */
-export const supersede = (cluster: Cluster, { metadata }: KubeObject, signal: AbortSignal) =>
-  cluster.mergePatch(
-    PODS,
-    metadata,
-    { metadata: { annotations: { [SUPERSEDED_ANNOTATION]: 'true' } } },
-    signal,
-  );
+export function supersede(cluster: Cluster, { metadata }: KubeObject, signal: AbortSignal) {
+  const annotations = { [SUPERSEDED_ANNOTATION]: 'true' };
+  return cluster.mergePatch(PODS, metadata, { metadata: { annotations } }, signal);
+}
 
 export function describeIsolated(pods: readonly KubeObject[], region: string): string {
   const names = pods.map(({ metadata }) => `${metadata.namespace}/${metadata.name}`);

@@ -86,25 +86,22 @@ export async function mayFence(cluster: Cluster, signal: AbortSignal): Promise<b
  * chart lifts that with `hooks.enabled`, which alone grants freezing, and `recovery.moveChecks`, which alone grants update.
  */
 async function mayExec(cluster: Cluster, signal: AbortSignal): Promise<boolean> {
-  const may = (verb: string, target: typeof EXEC) => isAllowed(cluster, verb, target, signal);
+  const may = (verb: string, target: Target) => isAllowed(cluster, verb, target, signal);
   if (await may('update', FREEZE)) return true;
   if (!(await may('create', EXEC))) return false;
   return !(await may('create', SERVICE_PROXY)) || may('update', EXEC);
+}
+
+interface Target extends Pick<ResourceType, 'group' | 'resource'> {
+  readonly subresource?: string;
+  readonly namespace?: string;
 }
 
 /** @throws KubeError */
 export async function isAllowed(
   cluster: Cluster,
   verb: string,
-  {
-    group,
-    resource,
-    subresource,
-    namespace,
-  }: Pick<ResourceType, 'group' | 'resource'> & {
-    readonly subresource?: string;
-    readonly namespace?: string;
-  },
+  { group, resource, subresource, namespace }: Target,
   signal: AbortSignal,
 ): Promise<boolean> {
   const spec = { resourceAttributes: { verb, group, resource, subresource, namespace } };

@@ -2,6 +2,7 @@
  * Stops a scenario's Pods in a way that lets them start again. Most have a controller that recreates them. A Job
  * would count a deleted Pod as failed, so it is suspended. A Pod without a controller is parked in a PodTemplate.
  */
+
 import { at, definedFields, fieldsAt, numberAt, textAt } from '../../api/fields.ts';
 import { controllerOf, type KubeObject } from '../../api/object.ts';
 import {
@@ -26,9 +27,14 @@ import { choicesOf, markChoices, withChoices } from '../../replication/objects/c
 import { normalize } from '../../replication/objects/normalize.ts';
 import { offerChoices } from '../../replication/restore/offer-choices.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
-import { createIfAbsent } from '../../system/kube/create-if-absent.ts';
 import { KubeError } from '../../system/kube/errors.ts';
-import { listIn, MAX_PARALLEL_REQUESTS, removeExactly, typeOf } from '../../system/kube/requests.ts';
+import {
+  createIfAbsent,
+  listIn,
+  MAX_PARALLEL_REQUESTS,
+  removeExactly,
+  typeOf,
+} from '../../system/kube/requests.ts';
 import { JOBS, POD_CONTROLLERS, POD_TEMPLATES, PODS } from '../../system/kube/resource-types.ts';
 import { startVm } from '../../system/kube/start-vm.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';

@@ -16,6 +16,7 @@ import type { Finding } from '../../domain/records/scenario/feasibility-finding.
 import type { OpenPoint } from '../../replication/engine.ts';
 import type { ScenarioName } from '../../replication/scenario.ts';
 import { grantOf } from '../../system/kube/confined-cluster.ts';
+import { findOne } from '../../system/kube/requests.ts';
 import { isAllowed } from '../fencing/rbac.ts';
 import type { DeployedRegion } from './deployer-hosts.ts';
 import { type FoundDeployer, type Tracked, visitDeployers } from './find-deployers.ts';
@@ -36,24 +37,17 @@ export async function deployerFindings(
   check: DeployerCheck,
   signal: AbortSignal,
 ): Promise<readonly Finding[]> {
-  const { results, unseen, problem } = await visitDeployers(
-    { ...check, time: MANAGEMENT_TIMEOUT },
-    signal,
-    async (deployer, bounded): Promise<readonly Finding[]> => {
-      const { host, object, title, undoes } = deployer;
-      if (undoes === undefined || isSuspended(object)) return [];
-      const alternative = await neededToSuspend(deployer, check, bounded);
-      if (alternative === undefined) return [];
-      return [
-        {
-          object: undoes.key,
-          reason: 'DeployerInterferes',
-          message: `the ${title} in ${host.cluster.name} would ${undoes.effect}`,
-          remedy: `${undoes.setting}, or ${alternative}`,
-        },
-      ];
-    },
-  );
+  const examine = async (deployer: FoundDeployer, bounded: AbortSignal): Promise<readonly Finding[]> => {
+    const { host, object, title, undoes } = deployer;
+    if (undoes === undefined || isSuspended(object)) return [];
+    const alternative = await neededToSuspend(deployer, check, bounded);
+    if (alternative === undefined) return [];
+    const message = `the ${title} in ${host.cluster.name} would ${undoes.effect}`;
+    const remedy = `${undoes.setting}, or ${alternative}`;
+    return [{ object: undoes.key, reason: 'DeployerInterferes', message, remedy }];
+  };
+  const search = { ...check, time: MANAGEMENT_TIMEOUT };
+  const { results, unseen, problem } = await visitDeployers(search, signal, examine);
   return [...results.flat(), ...unseen.flatMap((tracked) => unseenFinding(tracked, check, problem) ?? [])];
 }
 
@@ -74,8 +68,8 @@ async function neededToSuspend(
     return `add ${entry} to the chart value ${value} in ${cluster.name}, so that Antipode can suspend it`;
   }
   const name = applicationSetOf(object);
-  const sets = name === undefined ? undefined : await cluster.typeFor(APPLICATION_SET, signal);
-  const owner = sets && (await cluster.get(sets, { namespace, name: name ?? '' }, signal));
+  const owner =
+    name === undefined ? undefined : await findOne(cluster, APPLICATION_SET, { namespace, name }, signal);
   return owner && missingPreservedFields(owner, suspensionLabel(scenario));
 }
 

@@ -16,6 +16,7 @@ import { describeTracker, type Tracker, trackerOf } from '../../domain/graph/git
 import { isServiceOrWorkload } from '../../domain/records/journal/conflicts.ts';
 import type { OpenPoint } from '../../replication/engine.ts';
 import type { Cluster, ResourceType } from '../../system/kube/cluster.ts';
+import { findOne, MAX_PARALLEL_REQUESTS } from '../../system/kube/requests.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';
 import {
   type DeployedRegion,
@@ -56,8 +57,6 @@ interface Visited<T> {
   readonly problem?: string | undefined;
 }
 
-const PARALLEL = 8;
-
 /**
  * Calls `visit` for each deployer. The management cluster is queried only for those that are not in the region.
  * @throws KubeError from the region
@@ -68,20 +67,18 @@ export async function visitDeployers<T>(
   visit: (deployer: FoundDeployer, signal: AbortSignal) => Promise<T>,
 ): Promise<Visited<T>> {
   const visitIn = async (host: DeployerHost, wanted: readonly Tracked[], bounded: AbortSignal) => {
-    const found = await inParallel(wanted, PARALLEL, (tracked) => deployersOf(tracked, host, bounded));
+    const found = await inParallel(wanted, MAX_PARALLEL_REQUESTS, (tracked) =>
+      deployersOf(tracked, host, bounded),
+    );
     return {
-      results: await inParallel(found.flat(), PARALLEL, (deployer) => visit(deployer, bounded)),
+      results: await inParallel(found.flat(), MAX_PARALLEL_REQUESTS, (deployer) => visit(deployer, bounded)),
       unseen: wanted.filter((_, index) => found[index]?.length === 0),
     };
   };
   const local = await visitIn(localHost(search.region.cluster), await trackedObjects(search, signal), signal);
   if (local.unseen.length === 0) return local;
-  const { value: remote, problem } = await inManagementCluster(
-    search.region,
-    search,
-    signal,
-    (host, bounded) => visitIn(host, local.unseen, bounded),
-  );
+  const visitUnseen = (host: DeployerHost, bounded: AbortSignal) => visitIn(host, local.unseen, bounded);
+  const { value: remote, problem } = await inManagementCluster(search.region, search, signal, visitUnseen);
   return remote === undefined
     ? { ...local, problem }
     : { ...remote, results: [...local.results, ...remote.results] };
@@ -102,9 +99,8 @@ async function trackedObjects(
   { point, spec, region: { cluster } }: Search,
   signal: AbortSignal,
 ): Promise<readonly Tracked[]> {
-  const tracked = await inParallel(examinedObjects(point, spec), PARALLEL, async (captured) => {
-    const type = await cluster.typeFor(refOf(captured), signal);
-    const existing = type && (await cluster.get(type, captured.metadata, signal));
+  const tracked = await inParallel(examinedObjects(point, spec), MAX_PARALLEL_REQUESTS, async (captured) => {
+    const existing = await findOne(cluster, refOf(captured), captured.metadata, signal);
     const tracker = trackerOf(existing ?? captured);
     return tracker === undefined || tracker.kind === 'Helm' ? [] : [{ captured, existing, tracker }];
   });

@@ -54,12 +54,8 @@ export async function suspendDeployer(
     (isSuspended(object) && isHeldBy(object, label));
   const until: Until = isHeld ? 'ApplicationLeaves' : 'ExecutionEnds';
   const { annotations, body } = suspension(object, clock.now());
-  await cluster.mergePatch(
-    type,
-    object.metadata,
-    { metadata: { labels: { [label]: until }, annotations }, ...body },
-    signal,
-  );
+  const metadata = { labels: { [label]: until }, annotations };
+  await cluster.mergePatch(type, object.metadata, { metadata, ...body }, signal);
   const owner = applicationSetOf(object);
   if (owner === undefined) return undefined;
   await clock.sleep(RESET_TIME, signal);
@@ -81,15 +77,10 @@ export async function resumeDeployers(
   signal: AbortSignal,
 ): Promise<readonly KubeObject[]> {
   const label = suspensionLabel(scenario);
-  const { cluster } = host;
   const held: KubeObject[] = [];
-  for (const { type, object } of await labelledDeployers(label, host, signal)) {
-    if (until === 'ExecutionEnds' && isHeldBy(object, label)) {
-      held.push(object);
-      continue;
-    }
-    await endSuspensions(cluster, { type, object }, [label], signal);
-  }
+  for (const deployer of await labelledDeployers(label, host, signal))
+    if (until === 'ExecutionEnds' && isHeldBy(deployer.object, label)) held.push(deployer.object);
+    else await endSuspensions(host.cluster, deployer, [label], signal);
   return held;
 }
 

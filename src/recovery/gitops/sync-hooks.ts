@@ -22,12 +22,8 @@ export async function releaseHooks(
   for (const job of await listIn(cluster, JOBS, { namespaces }, signal)) {
     const { finalizers = [], uid } = job.metadata;
     const tracker = trackerOf(job);
-    if (
-      !finalizers.includes(HOOK_FINALIZER) ||
-      tracker === undefined ||
-      !titles.includes(describeTracker(tracker))
-    )
-      continue;
+    const isSuspended = tracker !== undefined && titles.includes(describeTracker(tracker));
+    if (!isSuspended || !finalizers.includes(HOOK_FINALIZER)) continue;
     // The finalizer goes last, because a retry finds the Job by it.
     if (!hasHadPods(job)) await removeExactly(cluster, JOBS, job, signal);
     const metadata = { uid, finalizers: finalizers.filter((name) => name !== HOOK_FINALIZER) };

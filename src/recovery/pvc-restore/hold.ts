@@ -127,14 +127,9 @@ export async function holdPvcs(
   }
   const pods = await podsOf(cluster, record, signal);
   if (pods.length === 0) return undefined;
-  await updateRestoreRecord(
-    place,
-    record,
-    {
-      members: [...new Set([...record.members, ...pods.filter((pod) => !isPlaceholder(pod)).map(memberOf)])],
-    },
-    signal,
-  );
+  const stopped = pods.filter((pod) => !isPlaceholder(pod)).map(memberOf);
+  const members = [...new Set([...record.members, ...stopped])];
+  await updateRestoreRecord(place, record, { members }, signal);
   const stop = (safe: readonly KubeObject[]) => terminatePods(cluster, side, safe, signal, place.stepTimeout);
   await withVolumesRetained(place, { pods, which: 'endangered' }, stop, signal);
   return describeTerminating(pods);
@@ -152,11 +147,8 @@ export async function liftHold(
     await cluster.remove(type, { name: recordName(record.scenario) }, signal);
   const fence = await readFence(place, signal);
   const active = stoppedSide(record, cluster);
-  if (
-    (fence !== undefined && !isOpenIn(fence, cluster.name)) ||
-    (await listIn(cluster, PVCS, active, signal)).length === 0
-  )
-    return undefined;
+  if (fence !== undefined && !isOpenIn(fence, cluster.name)) return undefined;
+  if ((await listIn(cluster, PVCS, active, signal)).length === 0) return undefined;
   if ((await isHoldEnforced(cluster, record, signal)) === true)
     return `waiting for the API server of ${cluster.name} to admit Pods`;
   return (await wakePods(cluster, { active, epoch: now }, signal))

@@ -17,7 +17,7 @@ import { volumeOfClaim } from '../../replication/volumes/persistent-volumes.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { listOf, MAX_PARALLEL_REQUESTS } from '../../system/kube/requests.ts';
-import { PVCS } from '../../system/kube/resource-types.ts';
+import { PVCS, RESOURCE_QUOTAS } from '../../system/kube/resource-types.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';
 import { liveObjects } from '../fencing/divergence/leftover-objects.ts';
 import { memberOf, podsOf } from './hold.ts';
@@ -42,10 +42,10 @@ export function finalizerFindings(pvc: KubeObject): Findings {
       );
 }
 
-/** @returns why the API server rejects a dry run. @throws KubeError if it could not decide */
-async function rejectionOf(dryRun: Promise<unknown>): Promise<KubeError | undefined> {
+/** @returns why the API server rejects a request. @throws KubeError if it could not decide */
+async function rejectionOf(request: Promise<unknown>): Promise<KubeError | undefined> {
   try {
-    await dryRun;
+    await request;
     return undefined;
   } catch (error) {
     if (!(error instanceof KubeError) || isServerError(error) || error.code === 'Conflict') throw error;
@@ -73,7 +73,7 @@ export async function replacementFindings(
   // The copy of a running Pod already has the sidecars that a webhook injects again.
   if (error === undefined || error.message.includes('Duplicate value')) return [];
   const { namespace = '' } = object.metadata;
-  const quotas = () => listOf(cluster, { group: '', kind: 'ResourceQuota' }, { namespace }, signal);
+  const quotas = () => listOf(cluster, RESOURCE_QUOTAS, { namespace }, signal);
   if (error.denial === 'quota' && fitsAfterDeletion(error.message, await quotas())) return [];
   return [blockerFromError(objectKey(object), error).message];
 }
@@ -105,11 +105,8 @@ async function restartFindings(cluster: Cluster, pod: KubeObject, signal: AbortS
     ...owner,
     blockOwnerDeletion: false,
   }));
-  return replacementFindings(
-    cluster,
-    { ...normal, metadata: { ...normal.metadata, ownerReferences } },
-    signal,
-  );
+  const successor = { ...normal, metadata: { ...normal.metadata, ownerReferences } };
+  return replacementFindings(cluster, successor, signal);
 }
 
 /** What would make a swap of these PVCs fail, or leave the application down. @throws KubeError */

@@ -10,8 +10,7 @@ import { memberCopy } from '../../domain/data/startup/members.ts';
 import { MOVER_NAMESPACE } from '../../domain/objects/own-names.ts';
 import type { ScenarioName } from '../../replication/scenario.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
-import { createIfAbsent } from '../../system/kube/create-if-absent.ts';
-import { listOf } from '../../system/kube/requests.ts';
+import { createIfAbsent, listOf } from '../../system/kube/requests.ts';
 import { CONFIG_MAPS } from '../../system/kube/resource-types.ts';
 import { type DrTestOwner, drTestMetadata, drTestOwnerOf } from '../dr-test/ownership.ts';
 import type { FenceTarget } from '../fencing/fence.ts';
@@ -92,11 +91,8 @@ export async function createRestoreRecord(
     labels: { [RECORD_LABEL]: record.id, [SCENARIO_LABEL]: scenarioLabel(record.scenario) },
     annotations: drTestMetadata(record.id, owner).annotations,
   };
-  await createIfAbsent(
-    { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { record: JSON.stringify(record) } },
-    cluster,
-    signal,
-  );
+  const data = { record: JSON.stringify(record) };
+  await createIfAbsent({ apiVersion: 'v1', kind: 'ConfigMap', metadata, data }, cluster, signal);
 }
 
 /** @throws KubeError, with code Conflict if the record has changed since it was read */

@@ -91,14 +91,8 @@ function recreated(
     textAt(volume, 'spec', 'capacity', 'storage'),
   ];
   const [storage] = sizes.toSorted((a, b) => (parseQuantity(a) ?? 0) - (parseQuantity(b) ?? 0));
-  return {
-    ...fresh,
-    metadata,
-    spec: {
-      ...fieldsAt(fresh, 'spec'),
-      resources: { ...fieldsAt(fresh, 'spec', 'resources'), requests: { storage } },
-    },
-  };
+  const resources = { ...fieldsAt(fresh, 'spec', 'resources'), requests: { storage } };
+  return { ...fresh, metadata, spec: { ...fieldsAt(fresh, 'spec'), resources } };
 }
 
 /**
@@ -129,12 +123,8 @@ export async function bindPvc(
   }
   const { deletionTimestamp, finalizers = [], uid } = live.metadata;
   if (deletionTimestamp !== undefined || volumeNameOf(live) !== volume.metadata.name) {
-    const user = await freePvc(
-      place,
-      live,
-      await listIn(cluster, PODS, stoppedSide(record, cluster), signal),
-      signal,
-    );
+    const pods = await listIn(cluster, PODS, stoppedSide(record, cluster), signal);
+    const user = await freePvc(place, live, pods, signal);
     if (user !== undefined) return describeTerminating([user]);
     const isOriginal = volumeNameOf(live) === volumeNameOf(pvc);
     await retirePvc(place, live, signal, isOriginal ? record.execution : undefined);
@@ -142,13 +132,8 @@ export async function bindPvc(
   }
   if (textAt(live, 'status', 'phase') !== 'Bound') return `waiting for ${name} to be bound`;
   // The deployer keeps owning its fields.
-  if (uid !== pvc.metadata.uid)
-    await cluster.mergePatch(
-      PVCS,
-      live.metadata,
-      { metadata: { managedFields: at(pvc, 'metadata', 'managedFields') } },
-      signal,
-    );
+  const patch = { metadata: { managedFields: at(pvc, 'metadata', 'managedFields') } };
+  if (uid !== pvc.metadata.uid) await cluster.mergePatch(PVCS, live.metadata, patch, signal);
   return undefined;
 }
 

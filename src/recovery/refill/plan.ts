@@ -52,7 +52,6 @@ export interface RefillContext extends Pick<FillRequest, 'region' | 'point' | 'v
   readonly restorer: Restorer;
   readonly clock: Clock;
   readonly memory: RefillMemory;
-  /** Until when an old volume is retained if the swap is never completed. */
   /** @returns undefined unless the region declares an autoscaler */
   readonly nodeStartTime: (signal: AbortSignal) => Promise<Millis | undefined>;
   /** Adds a warning to the report. */
@@ -76,12 +75,8 @@ export async function savePlan(
 ): Promise<void> {
   const labels = { [PLAN_KEY]: next === undefined ? null : scenarioLabel(scenario) };
   const annotations = { [PLAN_KEY]: next === undefined ? null : JSON.stringify(next) };
-  const saved = region.mergePatch(
-    PERSISTENT_VOLUMES,
-    metadata,
-    { metadata: { labels, annotations } },
-    signal,
-  );
+  const patch = { metadata: { labels, annotations } };
+  const saved = region.mergePatch(PERSISTENT_VOLUMES, metadata, patch, signal);
   await (next === undefined ? unlessCode(saved, 'NotFound', undefined) : saved);
 }
 

@@ -67,15 +67,12 @@ async function advance(
   const scene = await readScene(context, signal);
   const names = plan.pvcs.map(({ metadata }) => metadata.name).join(', ');
   const subject = `Pod ${plan.pod} cannot be scheduled with its volumes, so PVC ${names} moves to node ${node}`;
-  const waiting = plan.pvcs.flatMap((pvc) => {
+  const unswapped = (pvc: KubeObject): KubeObject | undefined => {
     const live = pvcIn(scene, pvc.metadata.name);
-    return live !== undefined && live.metadata.uid === pvc.metadata.uid && !live.metadata.deletionTimestamp
-      ? live
-      : [];
-  });
-  const swapped = plan.pvcs.filter(
-    (pvc) => !waiting.some(({ metadata }) => metadata.uid === pvc.metadata.uid),
-  );
+    return live?.metadata.uid === pvc.metadata.uid && !live?.metadata.deletionTimestamp ? live : undefined;
+  };
+  const waiting = plan.pvcs.flatMap((pvc) => unswapped(pvc) ?? []);
+  const swapped = plan.pvcs.filter((pvc) => unswapped(pvc) === undefined);
   const open: RefillState[] = [];
   for (const pvc of swapped)
     open.push(...[(await finishSwap(pvc, plan, scene, context, signal)) ?? []].flat());
@@ -154,12 +151,8 @@ async function fill(
     memory.failures = 0;
     const moves = (supplyOf(volumeIn(scene, pvc))?.moves ?? 0) + 1;
     const annotations = { [SUPPLY_ANNOTATION]: JSON.stringify({ execution: scene.execution, moves }) };
-    await patchOne(
-      region,
-      state.volume,
-      { metadata: { labels: { [SUCCESSOR_LABEL]: 'true' }, annotations } },
-      signal,
-    );
+    const labels = { [SUCCESSOR_LABEL]: 'true' };
+    await patchOne(region, state.volume, { metadata: { labels, annotations } }, signal);
     return { kind: 'filling', message: 'its new volume is filled', isProgressing: true };
   }
   const pod =
@@ -198,10 +191,8 @@ async function finishSwap(
     const volume = successorIn(scene, pvc);
     if (volume === undefined) return fill(pvc, plan, scene, context, signal);
     const metadata = { namespace, name, labels, annotations, ownerReferences };
-    await region.create(
-      boundTo({ apiVersion: 'v1', kind: pvc.kind, metadata, spec: pvc['spec'] }, volume),
-      signal,
-    );
+    const successor = boundTo({ apiVersion: 'v1', kind: pvc.kind, metadata, spec: pvc['spec'] }, volume);
+    await region.create(successor, signal);
     return swapping('recreating the PVC');
   }
   if (live.metadata.uid === uid) {
@@ -245,16 +236,9 @@ async function releaseOld(
 ): Promise<void> {
   const [old, current] = [volumeIn(scene, pvc), volumeIn(scene, pvcIn(scene, pvc.metadata.name))];
   if (current === undefined || supplyOf(current)?.execution !== scene.execution) return;
-  await region.mergePatch(
-    PERSISTENT_VOLUMES,
-    current.metadata,
-    { metadata: { labels: { [SUCCESSOR_LABEL]: null } } },
-    signal,
-  );
-  if (
-    old !== undefined &&
-    supplyOf(old)?.execution === scene.execution &&
-    claimRef(old, 'uid') === pvc.metadata.uid
-  )
+  const labels = { [SUCCESSOR_LABEL]: null };
+  await region.mergePatch(PERSISTENT_VOLUMES, current.metadata, { metadata: { labels } }, signal);
+  if (old === undefined || supplyOf(old)?.execution !== scene.execution) return;
+  if (claimRef(old, 'uid') === pvc.metadata.uid)
     await deleteRetained(mayDelete(old, { kind: 'Scratch' }), region, signal);
 }

@@ -77,12 +77,8 @@ export async function renewProofs(scene: Scene, context: RefillContext, signal: 
     const volume = volumeIn(scene, pvc);
     if (volume === undefined || ageOfProof(pvc, scene) < RENEW_PROOF_AFTER || !isUnused(pvc, scene)) continue;
     const supply = JSON.stringify({ ...supplyOf(volume), unusedAt: toRfc3339(scene.now) });
-    await patchOne(
-      context.region,
-      volume,
-      { metadata: { annotations: { [SUPPLY_ANNOTATION]: supply } } },
-      signal,
-    );
+    const annotations = { [SUPPLY_ANNOTATION]: supply };
+    await patchOne(context.region, volume, { metadata: { annotations } }, signal);
   }
   context.memory.renewedAt = context.clock.tick();
 }

@@ -76,26 +76,20 @@ export async function finishStart(
   const hooks = await runStartHooks(pods, context, signal);
   const holders = all.filter((pod) => expected.some(({ name }) => heldBy(pod).includes(name)));
   const members = membersIn(pods, context);
-  const unfinished = (
-    await inParallel(
-      members.filter((one) => hasScript(one) || holders.length > 0),
-      MAX_PARALLEL_REQUESTS,
-      async (member) => {
-        const state = await finishMember(member, members, servers, context, signal);
-        return state === undefined ? [] : [{ ...state, member }];
-      },
-    )
-  ).flat();
+  const due = members.filter((one) => hasScript(one) || holders.length > 0);
+  const states = await inParallel(due, MAX_PARALLEL_REQUESTS, async (member) => {
+    const state = await finishMember(member, members, servers, context, signal);
+    return state === undefined ? [] : [{ ...state, member }];
+  });
+  const unfinished = states.flat();
   const key = objectKey(workload);
   const manual = unfinished.filter(({ isManual }) => isManual).map(({ member }) => member);
   const held = holders.flatMap(heldBy);
   if (manual[0] !== undefined) {
     for (const event of ['started', 'leading']) context.memory.delete(`${event} ${key}`);
     const next = held.length === 0 ? '' : `; ${firstFew(held, 3)} will start afterwards`;
-    const message = `waiting for you in Pod ${firstFew(
-      manual.map(({ name }) => name),
-      5,
-    )} (namespace ${namespace} of ${context.cluster.name}): ${manual[0].profile.manualStep}${next}`;
+    const names = manual.map(({ name }) => name);
+    const message = `waiting for you in Pod ${firstFew(names, 5)} (namespace ${namespace} of ${context.cluster.name}): ${manual[0].profile.manualStep}${next}`;
     return [{ message, isManual: true }, ...hooks];
   }
   if (holders.length > 0) {
@@ -111,12 +105,8 @@ export async function finishStart(
       leaders.length === new Set(names).size && areLateMembersDue(key, areReady, problem, context);
     if (isDue) for (const pod of holders) await endPlaceholder(pod, context.cluster, signal);
     const cause = problem === undefined ? '' : `: ${problem}`;
-    return [
-      {
-        message: `${firstFew(held, 3)} will start after ${firstFew(names, 3)}, so that the newest copy leads${cause}`,
-      },
-      ...hooks,
-    ];
+    const message = `${firstFew(held, 3)} will start after ${firstFew(names, 3)}, so that the newest copy leads${cause}`;
+    return [{ message }, ...hooks];
   }
   const awaited = unfinished.filter(({ member }) => member.copy?.isHealthy !== false && isReady(member.pod));
   if (awaited.length === 0) return hooks;

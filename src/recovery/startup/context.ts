@@ -99,10 +99,6 @@ export async function endPlaceholder(pod: KubeObject, cluster: Cluster, signal: 
   if (await removeIfAllowed(pod, cluster, signal)) return;
   const borrowed = Object.keys(pod.metadata.labels ?? {}).filter((label) => label !== PLACEHOLDER_LABEL);
   const labels = Object.fromEntries(borrowed.map((label) => [label, null]));
-  await cluster.mergePatch(
-    PODS,
-    pod.metadata,
-    { metadata: { labels }, spec: { activeDeadlineSeconds: 1 } },
-    signal,
-  );
+  const patch = { metadata: { labels }, spec: { activeDeadlineSeconds: 1 } };
+  await cluster.mergePatch(PODS, pod.metadata, patch, signal);
 }

@@ -3,8 +3,9 @@
  * and decides when unchanged objects must be evaluated again.
  */
 
-import { textAt } from '../../api/fields.ts';
-import { type KubeObject } from '../../api/object.ts';
+import { z } from 'zod';
+import { definedFields, isFields, textAt } from '../../api/fields.ts';
+import type { KubeObject } from '../../api/object.ts';
 import {
   type BaselineCheck,
   isBaselineExpired,
@@ -35,9 +36,21 @@ import { readinessSignalsOf } from '../../domain/graph/readiness/signals.ts';
 import type { ReadinessContext } from '../../domain/graph/types.ts';
 import { kindOf } from '../../domain/objects/kinds.ts';
 import { siblingKey, VM, VMI } from '../../domain/objects/kubevirt/kinds.ts';
-import type { PointManifest, PointObject } from '../../domain/objects/point-format/point.ts';
+import { ZONE_LABEL } from '../../domain/objects/nodes.ts';
+import { claimNamesOf } from '../../domain/objects/pod-template.ts';
+import { type PointManifest, pointObject } from '../../domain/objects/point-format/point.ts';
+import type { Cluster } from '../../system/kube/cluster.ts';
+import { getOne, MAX_PARALLEL_REQUESTS, unlessForbidden } from '../../system/kube/requests.ts';
+import { NODES } from '../../system/kube/resource-types.ts';
+import { inParallel } from '../../system/runtime/parallel.ts';
+import { decrypt, encrypt } from '../../system/store/age.ts';
+import { currentKey, type Store } from '../../system/store/store.ts';
 import { objectDigest } from '../objects/digest.ts';
 import { normalizeWithoutOwners } from '../objects/normalize.ts';
+import { recordPrefix } from '../points/layout.ts';
+import { jsonFile, parseJson, readRecord, writeRecord } from '../points/record-file.ts';
+import { RECORDS } from '../points/records.ts';
+import type { ScenarioName } from '../scenario.ts';
 import type { SourceObject } from '../source/source.ts';
 import type { Collection } from './collect.ts';
 
@@ -207,18 +220,91 @@ function slicesByService(
 }
 
 /** Converts a baseline to the fields that the manifest stores for one object. */
-export function baselineFields({
-  stood,
-  worseSince,
-  shown = [],
-  ran,
-  backend,
-}: ReadinessBaseline): Pick<PointObject, 'stood' | 'worseSince' | 'shown' | 'ran' | 'backend'> {
-  return {
-    ...(stood === undefined ? {} : { stood }),
-    ...(worseSince === undefined ? {} : { worseSince }),
-    ...(shown.length === 0 ? {} : { shown: [...shown] }),
-    ...(ran === undefined ? {} : { ran }),
-    ...(backend === undefined ? {} : { backend }),
-  };
+export const baselineFields = ({ stood, worseSince, shown = [], ran, backend }: ReadinessBaseline) =>
+  definedFields({ stood, worseSince, shown: shown.length > 0 ? [...shown] : undefined, ran, backend });
+
+/**
+ * Finds the zones of the nodes on which Pods mount PVCs, for the record of the Pods.
+ * A node keeps its zone, so only those that the last record lacks are read. @throws KubeError
+ */
+export async function readZones(
+  { listed, unselected }: Collection,
+  before: ScenarioBaselines,
+  source: Cluster,
+  signal: AbortSignal,
+): Promise<ReadonlyMap<string, string | undefined>> {
+  const recorded = [...before.pods.values()].flat().flatMap(({ mounts = [] }) => mounts);
+  const zones = new Map(recorded.map(({ node = '', zone }) => [node, zone]));
+  const nodes = [...listed, ...(unselected ?? [])].flatMap(([key, { object }]) =>
+    key.startsWith('Pod/') && claimNamesOf(object['spec']).length > 0
+      ? (textAt(object, 'spec', 'nodeName') ?? [])
+      : [],
+  );
+  const unknown = [...new Set(nodes)].filter((name) => !zones.has(name));
+  await inParallel(unknown, MAX_PARALLEL_REQUESTS, async (name) => {
+    const node = await unlessForbidden(getOne(source, NODES, { name }, signal), 'forbidden' as const);
+    if (node !== 'forbidden') zones.set(name, node?.metadata.labels?.[ZONE_LABEL]);
+  });
+  return zones;
+}
+
+// Keeps what a move read before it fenced its source, which an operator that restarts cannot read again.
+
+const { shape } = pointObject;
+const mapOf = <T>(value: z.ZodType<T>) =>
+  z.array(z.tuple([z.string(), value])).transform((entries) => new Map(entries));
+
+const savedBaselines = z.object({
+  objects: mapOf(pointObject.pick({ stood: true, worseSince: true, shown: true, ran: true, backend: true })),
+  instances: mapOf(shape.instance.unwrap()),
+  pods: mapOf(shape.pods.unwrap()),
+  digests: mapOf(z.string()),
+  isKnown: z.boolean(),
+  wasHealthy: z.boolean(),
+});
+
+const saved = z
+  .object({ baselines: savedBaselines, deletedPvcs: z.array(z.custom<KubeObject>(isFields)) })
+  .partial();
+
+export interface Reading {
+  readonly baselines?: ScenarioBaselines | undefined;
+  /** The PVCs that only the source's Pods kept. */
+  readonly deletedPvcs?: readonly KubeObject[] | undefined;
+}
+
+interface Move {
+  readonly scenario: ScenarioName;
+  /** The UID of its DRExecution. */
+  readonly execution: string;
+}
+
+const readingKey = ({ scenario }: Move): string => `${recordPrefix(RECORDS.reading, scenario)}latest.json`;
+
+/** Pod specs can hold secrets, so nothing is saved without a recovery key. @throws StoreError, KubeError */
+export async function saveReading(
+  store: Store,
+  move: Move,
+  { baselines, deletedPvcs }: Reading,
+  signal: AbortSignal,
+): Promise<void> {
+  const key = await currentKey(store, signal);
+  if (key === undefined) return;
+  const fields = Object.entries(baselines ?? {}).map(([name, value]) => [
+    name,
+    value instanceof Map ? [...value] : value,
+  ]);
+  const plain = jsonFile({ baselines: baselines && Object.fromEntries(fields), deletedPvcs });
+  const encrypted = Buffer.from(await encrypt(plain, key)).toString('base64');
+  const record = { execution: move.execution, encrypted };
+  await writeRecord(store, RECORDS.reading, readingKey(move), record, signal);
+}
+
+/** @throws StoreError, KubeError */
+export async function savedReading(store: Store, move: Move, signal: AbortSignal): Promise<Reading> {
+  const record = await readRecord(store, RECORDS.reading, readingKey(move), signal);
+  const keyring = await store.keyring?.(signal);
+  if (record?.execution !== move.execution || keyring === undefined) return {};
+  const plain = await decrypt(Buffer.from(record.encrypted, 'base64'), keyring.keys);
+  return saved.safeParse(parseJson(plain)).data ?? {};
 }

@@ -1,6 +1,7 @@
-/** Builds a recovery point's manifest from the collected objects and their graph. Pure, except for `finishedAt`. */
+/** Builds a recovery point's manifest from the collected objects and their graph. */
 
-import { refKey } from '../../api/object.ts';
+import { fieldsAt, pick, textAt } from '../../api/fields.ts';
+import { type KubeObject, refKey } from '../../api/object.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { compareText } from '../../domain/base/sorting.ts';
 import { type Clock, type Instant, toRfc3339 } from '../../domain/base/time.ts';
@@ -17,6 +18,7 @@ import { reportedOutside, uncopiedDataOf } from '../../domain/executions/protect
 import { podsOfCaptured, unmetNeeds } from '../../domain/executions/protection/unmet-needs.ts';
 import { fieldManagersOf } from '../../domain/graph/gitops/field-managers.ts';
 import { readinessSignalsOf } from '../../domain/graph/readiness/signals.ts';
+import { hasLabels, type Resources } from '../../domain/graph/selection/select.ts';
 import type { Graph, Inclusion, LeftOut } from '../../domain/graph/types.ts';
 import {
   POINT_FORMAT,
@@ -26,6 +28,8 @@ import {
 import type { Regions } from '../engine.ts';
 import { choicesOf } from '../objects/choices.ts';
 import { canonicalJson, objectDigest, sha256 } from '../objects/digest.ts';
+import { withExpandedManagedFields } from '../objects/managed-fields.ts';
+import { normalize } from '../objects/normalize.ts';
 import type { Draft } from '../points/publish.ts';
 import type { CapturedScenario } from '../scenario.ts';
 import type { SourceObject } from '../source/source.ts';
@@ -33,8 +37,6 @@ import type { VolumeData } from '../volumes/choose/choose.ts';
 import { baselineFields } from './baselines.ts';
 import type { Collection, DependencyDetails } from './collect.ts';
 import { objectsOf } from './dependencies.ts';
-import { finishedJobsOf } from './finished-jobs.ts';
-import { archivedBytes } from './measure-objects.ts';
 
 export interface DraftParts {
   readonly name: string;
@@ -61,23 +63,9 @@ export interface DraftParts {
 const MAX_LISTED_UNSELECTED = 1_000;
 
 /** Builds the manifest, without its `archive` field. */
-export function draftOf({
-  name,
-  scenario,
-  spec,
-  collection,
-  dependencies,
-  baselines,
-  graph,
-  warnings,
-  orderWarnings = [],
-  capturedAt,
-  clock,
-  data,
-  excluded,
-  stopped,
-  lastGood,
-}: DraftParts): Draft {
+export function draftOf(parts: DraftParts): Draft {
+  const { name, scenario, spec, collection, dependencies, baselines, graph } = parts;
+  const { orderWarnings = [], capturedAt, clock, data, excluded, lastGood } = parts;
   const { included, include, missingNamespaces, resourceVersions } = collection;
   const { why, dangling } = dependencies;
   const keys = [...included.keys()];
@@ -111,11 +99,11 @@ export function draftOf({
     ...(dangling.length === 0 ? {} : { dangling: dangling.map(danglingEdge) }),
     ...orderOf(graph),
     ...(orderWarnings.length > 0 && { orderWarnings: [...orderWarnings] }),
-    ...missingDependenciesOf(collection, dependencies, spec),
+    ...missingDependenciesOf(parts),
     ...(excluded === undefined || excluded.lastWith.length === 0
       ? {}
       : { lastWith: [...excluded.lastWith], exclusionWarnings: [...excluded.warnings] }),
-    ...problemsOf(collection, objects, warnings, { spec, data, stopped }),
+    ...problemsOf(parts, objects),
     ...(data === undefined || data.volumes.length === 0 ? {} : { volumes: [...data.volumes] }),
     volumesWithoutData: [
       ...(data?.withoutData ?? keys.filter((key) => key.startsWith('PersistentVolumeClaim/'))),
@@ -125,11 +113,10 @@ export function draftOf({
 
 /** Unmet needs and uncopied data are warnings too, so that the report of a recovery has them. */
 function problemsOf(
-  { included, listed, unselected = new Map(), leftOut, support }: Collection,
+  { collection, warnings: others, spec, data, stopped }: DraftParts,
   objects: readonly PointObject[],
-  others: readonly string[],
-  { spec, data, stopped }: Pick<DraftParts, 'spec' | 'stopped'> & { readonly data: VolumeData | undefined },
 ): Pick<Draft, 'unmetNeeds' | 'uncopiedData' | 'warnings'> {
+  const { included, listed, unselected = new Map(), leftOut, support } = collection;
   const baselines = new Map(objects.map((object) => [object.key, object]));
   const unmet = unmetNeeds({ ...support, included: objectsOf(included), listed, leftOut, baselines });
   const pods = podsOfCaptured(included, new Map([...listed, ...unselected])).map(({ pod }) => pod);
@@ -144,21 +131,14 @@ function problemsOf(
   };
 }
 
-function missingDependenciesOf(
-  { included, injectors, listed, denied, support }: Collection,
-  { unprotected }: DependencyDetails,
-  { recovery }: DRScenarioSpec,
-): Pick<Draft, 'lacks'> {
-  const objects = [...included.values()].map(({ object }) => object);
+function missingDependenciesOf({ collection, dependencies, spec }: DraftParts): Pick<Draft, 'lacks'> {
+  const { included, injectors, listed, denied, support } = collection;
+  const { region } = spec.recovery;
   const lacks = [
-    ...missingInjectors(objects, injectors, recovery.region),
-    ...missingUnprotectedReferences(unprotected, recovery.region, support.denial),
+    ...missingInjectors(objectsOf(included), injectors, region),
+    ...missingUnprotectedReferences(dependencies.unprotected, region, support.denial),
     ...denied,
-    ...missingPodIdentities(
-      objects,
-      [...listed.values()].map(({ object }) => object),
-      recovery.region,
-    ),
+    ...missingPodIdentities(objectsOf(included), objectsOf(listed), region),
   ];
   return lacks.length === 0 ? {} : { lacks };
 }
@@ -203,4 +183,71 @@ export function orderOf(graph: Graph): Pick<PointManifest, 'units' | 'edges' | '
     })),
     longestPath: [...graph.longestPath],
   };
+}
+
+/** A namespace can collect thousands of finished Jobs. Those that a deployer would apply again are the newest. */
+const MAX_FINISHED_JOBS = 100;
+
+const STATUS_FIELDS: readonly string[] = [
+  'startTime',
+  'completionTime',
+  'succeeded',
+  'failed',
+  'completedIndexes',
+  'failedIndexes',
+  'conditions',
+];
+
+/**
+ * Selects the finished Jobs that a recovery point records.
+ * Jobs with an owner or a generated name are skipped, because nothing applies them again.
+ */
+function finishedJobsOf(
+  { leftOut, listed }: Pick<Collection, 'leftOut' | 'listed'>,
+  resources: Resources,
+): Pick<PointManifest, 'finishedJobs'> {
+  const createdAt = ({ metadata }: KubeObject): string => metadata.creationTimestamp ?? '';
+  const finishedJobs = leftOut
+    .flatMap(({ key, reason }) =>
+      reason === 'Completed' && key.startsWith('Job.batch/') ? (listed.get(key)?.object ?? []) : [],
+    )
+    .filter(
+      (job) =>
+        job.metadata.ownerReferences === undefined && textAt(job, 'metadata', 'generateName') === undefined,
+    )
+    .filter((job) => hasLabels(job, resources))
+    .toSorted((a, b) => compareText(createdAt(b), createdAt(a)))
+    .slice(0, MAX_FINISHED_JOBS)
+    .map((job) => ({ ...normalize(job), status: pick(fieldsAt(job, 'status'), STATUS_FIELDS) }));
+  return finishedJobs.length === 0 ? {} : { finishedJobs };
+}
+
+// Computes the digests and sizes that a manifest records, in advance and with pauses. For hundreds of megabytes this
+// takes seconds, and blocking the event loop for that long could cost the operator its lease.
+
+const BYTES_BETWEEN_PAUSES = 4 * 1024 * 1024;
+
+const knownBytes = new WeakMap<KubeObject, number>();
+
+/** The size of an object's file in the archive. */
+function archivedBytes(object: KubeObject): number {
+  const measure = () => Buffer.byteLength(JSON.stringify(withExpandedManagedFields(object)));
+  return knownBytes.getOrInsertComputed(object, measure);
+}
+
+/** Fills the caches of `objectDigest` and {@link archivedBytes}. @throws the signal's reason */
+export async function measureObjects(
+  { included }: Collection,
+  clock: Clock,
+  signal: AbortSignal,
+): Promise<void> {
+  let sincePause = 0;
+  for (const { object } of included.values()) {
+    objectDigest(object);
+    sincePause += archivedBytes(object);
+    if (sincePause < BYTES_BETWEEN_PAUSES) continue;
+    sincePause = 0;
+    await clock.yield();
+    signal.throwIfAborted();
+  }
 }

@@ -2,19 +2,29 @@
  * An in-memory cache of each scenario's last capture, which makes capturing an unchanged source nearly free.
  * After a restart, the newest point is read back and compared by its digests instead.
  */
-
 import { isDeepStrictEqual } from 'node:util';
 import { textAt } from '../../api/fields.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
-import { minutes, type Tick } from '../../domain/base/time.ts';
+import { between, type Clock, type Millis, minutes, type Tick } from '../../domain/base/time.ts';
 import { retentionPolicy } from '../../domain/data/points/retention.ts';
 import type { ScenarioBaselines } from '../../domain/data/readiness-baseline/baseline.ts';
 import { essenceOf } from '../../domain/data/readiness-baseline/pods.ts';
 import { driverProperties } from '../../domain/data/volumes/drivers.ts';
 import { isCopied } from '../../domain/data/volumes/storage.ts';
-import type { PointManifest, PointVolume, ScenarioRecord } from '../../domain/objects/point-format/point.ts';
-import type { PublishedPoint } from '../engine.ts';
+import type {
+  PointManifest,
+  PointObject,
+  PointVolume,
+  ScenarioRecord,
+} from '../../domain/objects/point-format/point.ts';
+import { orError } from '../../system/runtime/deadline.ts';
+import type { Log } from '../../system/runtime/log.ts';
+import { exists, type Store } from '../../system/store/store.ts';
+import { PointDamagedError, type PublishedPoint } from '../engine.ts';
 import type { SourceObjects } from '../objects/compare.ts';
+import { manifestKey, storedArchiveKey } from '../points/layout.ts';
+import { checkPoint } from '../points/points.ts';
+import type { ScenarioIdentity } from '../scenario.ts';
 import type { ReadScope } from '../source/mirror-kind.ts';
 import type { Read } from '../source/mirror-reader.ts';
 
@@ -142,41 +152,15 @@ export function confirmsCopies(now: Content, earlier: Content, spec: DRScenarioS
 
 /** Objects are compared first: that is where points usually differ, and serialising the rest is expensive. */
 function areSameObjects({ objects: now }: Content, { objects: earlier }: Content): boolean {
-  return (
-    now.length === earlier.length &&
-    now.every((object, index) => {
-      const {
-        key,
-        apiVersion,
-        digest,
-        why,
-        stood,
-        ran,
-        restart,
-        instance,
-        backend,
-        identity,
-        pods,
-        shown = [],
-      } = earlier[index] ?? {};
-      const isSameMetadata = isSameJson(
-        JSON.stringify([
-          object.why,
-          object.stood,
-          object.ran,
-          object.restart,
-          object.instance,
-          object.backend,
-          object.identity,
-          essenceOf(object.pods),
-        ]),
-        JSON.stringify([why, stood, ran, restart, instance, backend, identity, essenceOf(pods)]),
-      );
-      const isSame = object.key === key && object.apiVersion === apiVersion && object.digest === digest;
-      const isKnown = (object.shown ?? []).every((sign) => shown.includes(sign));
-      return isSame && isKnown && isSameMetadata;
-    })
-  );
+  const details = ({ why, stood, ran, restart, instance, backend, identity, pods }: PointObject): string =>
+    JSON.stringify([why, stood, ran, restart, instance, backend, identity, essenceOf(pods)]);
+  const isSame = (object: PointObject, before: PointObject | undefined): boolean =>
+    object.key === before?.key &&
+    object.apiVersion === before.apiVersion &&
+    object.digest === before.digest &&
+    (object.shown ?? []).every((sign) => before.shown?.includes(sign)) &&
+    isSameJson(details(object), details(before));
+  return now.length === earlier.length && now.every((object, index) => isSame(object, earlier[index]));
 }
 
 function contentKey(content: Content): string {
@@ -205,4 +189,76 @@ export function markVerified(
 /** Evicts a damaged point, so that the next capture creates a new one. */
 export function forgetPoint(cache: CaptureCache, { digest, manifest: { scenario } }: PublishedPoint): void {
   if (cache.get(scenarioKey(scenario))?.point.digest === digest) cache.delete(scenarioKey(scenario));
+}
+
+// Checks that a reused recovery point is still intact in the store. The existence of its files is checked on every
+// capture. Their content is read again periodically, because an overwritten or corrupted file keeps its name.
+
+/**
+ * How often a reused point is read back. Damage can go unnoticed, and affect a recovery, for this long. Each check
+ * costs one download of the point.
+ */
+export const REVERIFY_INTERVAL: Millis = minutes(60);
+
+export interface StoredDeps {
+  readonly store: Store;
+  readonly cache: CaptureCache;
+  readonly clock: Pick<Clock, 'tick'>;
+  readonly log: Log;
+}
+
+export interface LastCapture {
+  /** The scenario's cached last point, unless it was found to be damaged. */
+  readonly last: CachedCapture | undefined;
+  /** Warnings about the damage, to be published with the replacement point. */
+  readonly warnings: readonly string[];
+}
+
+/** The store may have been emptied, or a Velero on the same bucket may have deleted the backup. @throws StoreError */
+export async function isStored(
+  store: Store,
+  { manifest }: PublishedPoint,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const parts = [manifestKey(manifest.name), storedArchiveKey(manifest)];
+  return !(await Promise.all(parts.map((key) => exists(store, key, signal)))).includes(false);
+}
+
+/**
+ * Returns the cached last capture. A reusable point that has not been read recently is read back first. If it is
+ * damaged, it is evicted so that a new point is created.
+ * @throws StoreError
+ */
+export async function loadLastCapture(
+  { store, cache, clock, log }: StoredDeps,
+  scenario: ScenarioIdentity,
+  signal: AbortSignal,
+): Promise<LastCapture> {
+  const last = cache.get(scenarioKey(scenario));
+  const intact = { last, warnings: [] };
+  // A point with volume data is read whenever it is confirmed, and an unverified point is about to be read anyway.
+  if (last?.verifiedAt === undefined || hasCopiedData(last.point.manifest)) return intact;
+  const now = clock.tick();
+  if (between(last.verifiedAt, now) < REVERIFY_INTERVAL || !(await isStored(store, last.point, signal)))
+    return intact;
+  const warnings = await damageWarnings({ store, log }, last.point, signal);
+  if (warnings.length > 0) {
+    forgetPoint(cache, last.point);
+    return { last: undefined, warnings };
+  }
+  const reverified = { ...last, verifiedAt: now };
+  cache.set(scenarioKey(scenario), reverified);
+  return { last: reverified, warnings: [] };
+}
+
+/** Reads a point back. @returns the warnings for its replacement, or none if it is intact. @throws StoreError */
+export async function damageWarnings(
+  { store, log }: Pick<StoredDeps, 'store' | 'log'>,
+  { manifest: { name }, digest }: PublishedPoint,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const damage = await orError(checkPoint(store, name, digest, signal), PointDamagedError);
+  if (damage === undefined) return [];
+  log.warn({ point: name, store: store.location }, damage.message);
+  return [`this recovery point replaces a damaged one: ${damage.message}`];
 }

@@ -12,43 +12,46 @@ import type { BaselineCheck, ScenarioBaselines } from '../../domain/data/readine
 import { carriedWarnings } from '../../domain/data/volumes/carry-forward.ts';
 import { snapshotSkewWarnings } from '../../domain/data/volumes/snapshots.ts';
 import { excludedSince } from '../../domain/executions/protection/excluded-since.ts';
+import type { PointVolume } from '../../domain/objects/point-format/point.ts';
 import { findKey, type RecoveryKey } from '../../domain/objects/point-format/recovery-key.ts';
 import { requiredKey } from '../../system/store/store.ts';
 import type { CaptureResult, PublishedPoint, Regions } from '../engine.ts';
-import { recordConfirmation } from '../points/confirmation.ts';
 import { manifestKey, pointName } from '../points/layout.ts';
-import { type ListingDeps, manifestKeys, publishedPoints } from '../points/list.ts';
+import { type ListingDeps, manifestKeys, publishedPoints, storeProblem } from '../points/list.ts';
+import { recordConfirmation } from '../points/ownership-marker.ts';
 import { newestPoint } from '../points/points.ts';
-import { type Draft, freeName, publish } from '../points/publish.ts';
-import { storeProblem } from '../points/store-problem.ts';
-import { checkStoreWritable } from '../points/write-check.ts';
+import { checkStoreWritable, type Draft, freeName, publish } from '../points/publish.ts';
 import type { CapturedScenario } from '../scenario.ts';
 import { containedAddresses } from '../source/addresses.ts';
-import { assertCapturedKindsServed } from '../source/failed-apis.ts';
 import { areUnchanged } from '../source/mirror-reader.ts';
+import { assertCapturedKindsServed } from '../source/reader.ts';
 import { areStillDenied } from '../source/source.ts';
 import { type View, type ViewDeps, viewFingerprint, viewOf } from '../source/view.ts';
 import { NO_DATA } from '../volumes/choose/choose.ts';
 import type { VolumeDeps } from '../volumes/plan-capture.ts';
-import { areBaselinesDue, baselinesFromManifest, updateBaselines } from './baselines.ts';
-import { draftOf, orderOf } from './build-manifest.ts';
+import { areBaselinesDue, baselinesFromManifest, readZones, updateBaselines } from './baselines.ts';
+import { draftOf, measureObjects, orderOf } from './build-manifest.ts';
 import {
   type CachedCapture,
   type CaptureCache,
   captureInputsKey,
   confirmsCopies,
+  damageWarnings,
   hasCopiedData,
   isSameContent,
   isSameRecord,
+  isStored,
+  loadLastCapture,
   scenarioKey,
 } from './capture-cache.ts';
-import { damageWarnings, isStored, loadLastCapture } from './check-stored-point.ts';
-import { type Collection, collectFrom, dependencyDetailsOf } from './collect.ts';
-import { deletedNamespaceMessages } from './deleted-namespaces.ts';
-import { measureObjects } from './measure-objects.ts';
-import { readZones } from './pod-zones.ts';
+import {
+  type Collection,
+  collectFrom,
+  deletedNamespaceMessages,
+  dependencyDetailsOf,
+  restoreOrderOf,
+} from './collect.ts';
 import { readerWarnings } from './reader-warnings.ts';
-import { restoreOrderOf } from './restore-order.ts';
 import { captureWithData, pvcsIn, type VolumeCaptureResult } from './with-data.ts';
 
 export interface CaptureDeps extends ViewDeps, ListingDeps {
@@ -56,9 +59,9 @@ export interface CaptureDeps extends ViewDeps, ListingDeps {
   readonly busy: Set<string>;
   readonly cache: CaptureCache;
   readonly trials: VolumeDeps['trials'];
-  readonly mover?: VolumeDeps['mover'];
+  readonly mover: VolumeDeps['mover'];
   /** The uid of the objective cluster, when known, is recorded in every point. */
-  readonly objective?: string | undefined;
+  readonly objective: string | undefined;
 }
 
 /** The inputs of one capture. */
@@ -86,7 +89,9 @@ export async function capture(
   signal: AbortSignal,
 ): Promise<CaptureResult> {
   const { source, notBefore, isSourceFenced = false, isRequested = false } = regions;
-  const spec = isSourceFenced ? withoutHooks(requested) : requested;
+  const spec = isSourceFenced
+    ? { ...requested, replication: { ...requested.replication, hooks: [] } }
+    : requested;
   if (isSourceFenced) deps.cache.delete(scenarioKey(scenario));
   const cached = deps.cache.get(scenarioKey(scenario));
   if (cached === undefined) await checkStoreWritable(deps.store, scenario, signal);
@@ -108,11 +113,6 @@ export async function capture(
   if (last !== undefined && (await isCurrent(current, last, signal))) return unchanged(current, last);
   return captureNewPoint(current, signal);
 }
-
-const withoutHooks = (spec: DRScenarioSpec): DRScenarioSpec => ({
-  ...spec,
-  replication: { ...spec.replication, hooks: [] },
-});
 
 /** Whether the last point can be reused if the source has not changed. */
 const isReusable = (current: Capture, last: CachedCapture): boolean =>
@@ -148,14 +148,6 @@ const observationOf = ({ deps, regions }: Capture): BaselineCheck => ({
   at: deps.clock.now(),
 });
 
-/** Returns the previous point. After a restart it is read from the store. */
-async function previousPoint(
-  { deps, scenario, last }: Capture,
-  signal: AbortSignal,
-): Promise<PublishedPoint | undefined> {
-  return last?.point ?? (await newestPoint(deps, scenario, signal));
-}
-
 /** Whether an earlier process of this operator has verified the point. A fenced source always gets a new one. */
 const isInherited = (
   { deps, scenario, regions, last }: Capture,
@@ -176,7 +168,7 @@ function unchanged(
   deps.cache.set(scenarioKey(scenario), {
     ...last,
     inputsKey,
-    reads: view.reads() ?? [],
+    reads: view.reads(),
     manifestKeys: undefined,
   });
   return { kind: 'unchanged', point, asOf: dataAt ?? view.asOf() };
@@ -226,37 +218,34 @@ async function conclude(
   signal: AbortSignal,
 ): Promise<CaptureResult> {
   const current = again === undefined ? initial : { ...initial, view: again.view };
-  const { deps, scenario, spec, view, last } = current;
+  const { deps, scenario, spec, view, last, regions } = current;
   const collection = again?.collection ?? first;
   const order = restoreOrderOf(collection, spec);
   if (order.kind !== 'graph') return order;
   await measureObjects(collection, deps.clock, signal);
   const dependencies = dependencyDetailsOf(collection);
-  const previous = await previousPoint(current, signal);
+  const previous = last?.point ?? (await newestPoint(deps, scenario, signal));
   const before = previous?.manifest;
   const previousBaselines =
-    current.regions.baselines ?? last?.baselines ?? baselinesFromManifest(before, spec.source.region);
+    regions.baselines ?? last?.baselines ?? baselinesFromManifest(before, spec.source.region);
   const baselines = updateBaselines(collection, previousBaselines, {
     ...observationOf(current),
-    isFenced: current.regions.isSourceFenced,
-    zones: await readZones(collection, previousBaselines, current.regions.source, signal),
+    isFenced: regions.isSourceFenced,
+    zones: await readZones(collection, previousBaselines, regions.source, signal),
   });
   const excluded = excludedSince(before, collection.leftOut);
+  // Nothing writes between the copies of a fenced source.
+  const mayBeSkewed = (one: PointVolume): boolean =>
+    regions.isSourceFenced !== true &&
+    !one.carriedFrom &&
+    (one.reused?.readAt ?? one.instant) === one.instant;
   const warnings = [
     ...current.warnings,
     ...excluded.warnings,
     ...readerWarnings(collection, dependencies, view, spec.source.region),
     ...carriedWarnings(data),
     ...(data.warnings ?? []),
-    ...snapshotSkewWarnings(
-      // Nothing writes between the copies of a fenced source.
-      current.regions.isSourceFenced === true
-        ? []
-        : data.volumes.filter(
-            (one) => !one.carriedFrom && (one.reused?.readAt ?? one.instant) === one.instant,
-          ),
-      orderOf(order.graph),
-    ),
+    ...snapshotSkewWarnings(data.volumes.filter(mayBeSkewed), orderOf(order.graph)),
     ...hookWarnings,
   ];
   const capturedAt = instant(Math.min(view.asOf(), dataAt ?? view.asOf()));
@@ -264,8 +253,8 @@ async function conclude(
   const draft = draftOf({
     ...parts,
     orderWarnings: order.warnings,
-    stopped: current.regions.isSourceFenced === true ? before?.uncopiedData : undefined,
-    lastGood: current.regions.lastGood,
+    stopped: regions.isSourceFenced === true ? before?.uncopiedData : undefined,
+    lastGood: regions.lastGood,
     dependencies,
     baselines,
     scenario,
@@ -273,6 +262,14 @@ async function conclude(
     name: name ?? '',
     clock: deps.clock,
   });
+  const replaceDamaged = (by: Capture, damage: readonly string[]): Promise<CaptureResult> =>
+    publishPoint(
+      by,
+      { ...draft, warnings: [...damage, ...(draft.warnings ?? [])] },
+      collection,
+      baselines,
+      signal,
+    );
   // Reuse the last point if only uncaptured things changed, such as object status or excluded objects.
   if (last !== undefined && isReusable(current, last) && isSameContent(draft, last.point.manifest)) {
     if (await isStored(deps.store, last.point, signal)) return unchanged(current, { ...last, baselines });
@@ -285,13 +282,10 @@ async function conclude(
   if (mayConfirm && confirmsCopies(draft, last.point.manifest, spec)) {
     const { point } = last;
     const damage = await damageWarnings(deps, point, signal);
-    if (damage.length > 0) {
-      const replacement = { ...draft, warnings: [...damage, ...(draft.warnings ?? [])] };
-      return publishPoint({ ...current, last: undefined }, replacement, collection, baselines, signal);
-    }
-    await current.regions.beforePublish?.();
+    if (damage.length > 0) return replaceDamaged({ ...current, last: undefined }, damage);
+    await regions.beforePublish?.();
     const confirmed = { name: point.manifest.name, digest: point.digest };
-    const record = () => recordConfirmation(deps.store, confirmed, capturedAt, signal);
+    const record = recordConfirmation(deps.store, confirmed, capturedAt, signal);
     const problem = await storeProblem(confirmed.name, record, signal);
     const cached = { ...last, baselines, confirmedVolumes: draft.volumes };
     if (problem === undefined) return unchanged(current, cached, capturedAt);
@@ -309,9 +303,7 @@ async function conclude(
     };
     if (isReusable(current, inherited)) {
       const damage = await damageWarnings(deps, previous, signal);
-      if (damage.length === 0) return unchanged(current, inherited);
-      const replacement = { ...draft, warnings: [...damage, ...(draft.warnings ?? [])] };
-      return publishPoint(current, replacement, collection, baselines, signal);
+      return damage.length === 0 ? unchanged(current, inherited) : replaceDamaged(current, damage);
     }
   }
   return publishPoint(current, draft, collection, baselines, signal);
@@ -325,10 +317,8 @@ async function publishPoint(
   signal: AbortSignal,
 ): Promise<CaptureResult> {
   const { busy, log, cache, store, objective } = deps;
-  const survey = {
-    ...deps,
-    onProblem: (problem: string) => log.warn({ problem }, 'a list of addresses failed'),
-  };
+  const onProblem = (problem: string): void => deps.log.warn({ problem }, 'a list of addresses failed');
+  const survey = { ...deps, onProblem };
   const addresses = await containedAddresses(survey, regions.source, spec, { included, listed }, signal);
   await regions.beforePublish?.();
   const messages = await deletedNamespaceMessages({ listed }, regions.source, signal);
@@ -343,15 +333,13 @@ async function publishPoint(
   try {
     const objects = [...included.values()];
     const point = await publish({ draft, objects, like, key }, store, log, signal);
-    const reads = view.reads() ?? [];
-    const sourceObjects = { included, chosen };
     cache.set(scenarioKey(scenario), {
       point,
       inputsKey,
-      reads,
+      reads: view.reads(),
       forbidden,
       baselines,
-      sourceObjects,
+      sourceObjects: { included, chosen },
       manifestKeys: [...keys, manifestKey(name)],
       verifiedAt: undefined,
     });

@@ -7,7 +7,7 @@ import type { ResourceType } from '../../system/kube/cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { namespacesIn } from '../points/dr-test-point.ts';
 import type { SourceReader } from '../source/reader.ts';
-import { archiveReader } from '../velero/backup/archive-reader.ts';
+import { archiveReader } from '../velero/backup/assemble.ts';
 import { collectFrom, dependencyDetailsOf } from './collect.ts';
 import { forbiddenReadWarnings } from './reader-warnings.ts';
 

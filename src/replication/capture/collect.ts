@@ -1,19 +1,20 @@
 /**
  * Collects all source objects that belong to a scenario: the selected objects in its namespaces, their transitive
- * dependencies, and the RBAC bindings that grant them permissions. Used by both capture and verification.
+ * dependencies, and the RBAC bindings that grant them permissions. It also computes their restore order.
+ * Used by both capture and verification.
  */
-
-import { type KubeObject, objectKey, refOf } from '../../api/object.ts';
+import { isPresent, type KubeObject, objectKey, refOf } from '../../api/object.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { Denial } from '../../domain/base/denial.ts';
-import type { MissingDependency } from '../../domain/data/platform/missing-dependency.ts';
+import { buildGraph } from '../../domain/graph/ordering/order.ts';
+import { clusterComponents, isClusterLevel } from '../../domain/graph/selection/cluster-components.ts';
 import {
   isSystemNamespace,
   isSystemPermission,
   KUBE_SYSTEM,
 } from '../../domain/graph/selection/cluster-supplied.ts';
-import { exclusionMatcher } from '../../domain/graph/selection/exclusion.ts';
-import { select, selectedKindMatcher } from '../../domain/graph/selection/select.ts';
+import { exclusionMatcher, patternMatcher } from '../../domain/graph/selection/exclusion.ts';
+import { type Resources, select, selectedKindMatcher } from '../../domain/graph/selection/select.ts';
 import { NAMESPACED_SERVING_KINDS } from '../../domain/graph/selection/serving-objects.ts';
 import {
   inclusions,
@@ -21,27 +22,38 @@ import {
   outOfScopeReferences,
   type SupportOptions,
 } from '../../domain/graph/selection/supporting-objects.ts';
-import { servicesWithoutBackends, unknownNameWarnings } from '../../domain/graph/selection/warnings.ts';
-import type { Inclusion, LeftOut, Reference } from '../../domain/graph/types.ts';
+import {
+  selectsNothing,
+  servicesWithoutBackends,
+  unknownNameWarnings,
+} from '../../domain/graph/selection/warnings.ts';
+import type { Inclusion, Reference } from '../../domain/graph/types.ts';
 import { compiledRules } from '../../domain/graph/user-rules/compiled.ts';
 import { type Kind, kindMatcher } from '../../domain/objects/kind-names.ts';
 import { isCustomResource, kindName, kindOf } from '../../domain/objects/kinds.ts';
 import { WORKLOAD_KINDS } from '../../domain/objects/pod-template.ts';
-import type { Grant } from '../../domain/records/access/grant.ts';
+import { allows, type Grant, toUseShared } from '../../domain/records/access/grant.ts';
 import { CREATE_PERMISSION, captureDenial, referenceDenial } from '../../domain/records/access/objects.ts';
 import { replicatedMatcher } from '../../domain/records/scenario/replicator-subjects.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
+import { MAX_PARALLEL_REQUESTS } from '../../system/kube/requests.ts';
 import { PODS } from '../../system/kube/resource-types.ts';
 import type { SizeBudget } from '../../system/memory/size-limits.ts';
-import { directReader } from '../source/direct-reader.ts';
-import type { Kinds, SourceReader } from '../source/reader.ts';
-import { keyOf, type Listed, listKinds, listNamespaces, type SourceObject } from '../source/source.ts';
-import { listClusterLevel } from './cluster-level.ts';
-import { addDependencies, type ForbiddenRead, objectsOf } from './dependencies.ts';
+import { inParallel } from '../../system/runtime/parallel.ts';
+import type { Unorderable } from '../engine.ts';
+import { directReader, getFrom, type Kinds, type SourceReader } from '../source/reader.ts';
+import {
+  isCopyable,
+  keyOf,
+  type Listed,
+  listClusterWide,
+  listKinds,
+  listNamespaces,
+  type SourceObject,
+} from '../source/source.ts';
+import { addDependencies, type Dependencies, objectsOf } from './dependencies.ts';
 
-export interface Collection {
-  /** The objects to replicate, by refKey. */
-  readonly included: ReadonlyMap<string, SourceObject>;
+export interface Collection extends Dependencies {
   /** The keys in `included` that the selection matches directly. The others are dependencies. */
   readonly chosen: ReadonlySet<string>;
   /** See `include` in the manifest. */
@@ -50,13 +62,6 @@ export interface Collection {
   readonly listed: ReadonlyMap<string, SourceObject>;
   /** Pods and ReplicaSets that are not in `listed`, because their kinds are not selected. */
   readonly unselected?: ReadonlyMap<string, SourceObject>;
-  readonly leftOut: readonly LeftOut[];
-  /** Dependencies that Antipode is not permitted to read. */
-  readonly forbidden: readonly ForbiddenRead[];
-  /** Cluster-scoped dependencies that the access rules deny because they serve other teams. */
-  readonly denied: readonly MissingDependency[];
-  /** The source's MutatingWebhookConfigurations that are neither replicated nor excluded by the user. */
-  readonly injectors: readonly KubeObject[];
   /** Sorted refKeys of objects in the namespaces that are not selected, not excluded and not a dependency. */
   readonly notChosen: readonly string[];
   readonly resourceVersions: Readonly<Record<string, string>>;
@@ -121,32 +126,31 @@ export async function collectFrom(
   const refusal = (object: KubeObject) => captureDenial(object, grant) ?? veleroRefusal(object, spec);
   const options = { infer: dependencies.infer, lookup: kinds.lookup, excluded, rules, denial, refusal };
   const selection = select(
-    [...listed.objects.values()].map(({ object }) => object),
+    objectsOf(listed.objects),
     resources,
     kinds.lookup,
     replicatedMatcher(spec),
     components,
   );
-  const chosen = new Map(selection.included.flatMap((object) => entryOf(listed, object)));
-  const {
-    supported,
-    leftOut,
-    withheld: forbidden,
-    denied,
-    injectors,
-  } = await addDependencies({ chosen, listed, leftOut: selection.leftOut }, source, options, signal);
+  const chosen = new Map(
+    selection.included
+      .flatMap((object) => listed.objects.get(objectKey(object)) ?? [])
+      .map((one) => [keyOf(one), one]),
+  );
+  const found = await addDependencies(
+    { chosen, listed, leftOut: selection.leftOut },
+    source,
+    options,
+    signal,
+  );
   const inventory = { kinds: kinds.all, lookup: kinds.lookup, keys: listed.objects.keys(), isListed: wanted };
   return {
-    included: supported,
+    ...found,
     chosen: new Set(chosen.keys()),
     include,
     listed: listed.objects,
-    unselected: await listUnselectedPods(source, listed, supported, wanted, signal),
-    leftOut,
-    forbidden,
-    denied,
-    injectors,
-    notChosen: selection.notChosen.map((object) => objectKey(object)).filter((key) => !supported.has(key)),
+    unselected: await listUnselectedPods(source, listed, found.included, wanted, signal),
+    notChosen: selection.notChosen.map(objectKey).filter((key) => !found.included.has(key)),
     resourceVersions: listed.resourceVersions,
     missingNamespaces: listed.missingNamespaces,
     unknownNameWarnings: kinds.failed.length > 0 ? [] : unknownNameWarnings(resources, inventory),
@@ -204,8 +208,86 @@ export function listedKindMatcher(
   return (type) => !isExcluded(type) && isWanted(type);
 }
 
-function entryOf(listed: Listed, object: KubeObject): readonly (readonly [string, SourceObject])[] {
-  const key = keyOf({ object });
-  const found = listed.objects.get(key);
-  return found === undefined ? [] : [[key, found]];
+interface ClusterLevel {
+  /** With the included objects. */
+  readonly listed: Listed;
+  /** The keys of the cluster's own objects. */
+  readonly components: ReadonlySet<string>;
+  /** See `include` in the manifest. */
+  readonly include: readonly string[];
+}
+
+/**
+ * Reads the cluster-scoped objects of `resources.include`, and finds the cluster's own components in a selection.
+ * @throws KubeError
+ */
+async function listClusterLevel(
+  { include = [] }: Resources,
+  listed: Listed,
+  source: SourceReader,
+  signal: AbortSignal,
+): Promise<ClusterLevel> {
+  if (include.length === 0 && !listed.namespaces.some(isSystemNamespace))
+    return { listed, components: new Set(), include: [] };
+  const { all, lookup } = source.kinds;
+  const allowed = include.filter((name) => allows(source.grant, toUseShared(name, 'namespaces')));
+  const named = allowed.map((name) => name.split('/')[0] ?? '');
+  // A plugin's roles show which custom resources are its own.
+  const isWanted = kindMatcher([...named, 'ClusterRole', 'ClusterRoleBinding'], lookup);
+  const types = all.filter((type) => !type.namespaced && isCopyable(type) && isWanted(type));
+  const found = (await Promise.all(types.map((type) => listClusterWide(source, type, signal)))).flat();
+  const isIncluded = patternMatcher(allowed, lookup);
+  const objects = new Map(listed.objects);
+  for (const one of found) if (isIncluded(refOf(one.object))) objects.set(keyOf(one), one);
+  const known = new Map([...objects, ...found.map((one) => [keyOf(one), one] as const)]);
+  return {
+    listed: { ...listed, objects },
+    components: clusterComponents(objectsOf(known).filter(isClusterLevel)),
+    include: allowed.flatMap((pattern) => {
+      const [kind = '', name, namespaced] = pattern.split('/');
+      const matching = namespaced === undefined ? types.filter(kindMatcher([kind], lookup)) : [];
+      return matching.map((type) => `${kindName(type.group, type.kind)}/${name}`).toSorted();
+    }),
+  };
+}
+
+type Order = Extract<ReturnType<typeof buildGraph>, { kind: 'graph' }> | Unorderable;
+
+/**
+ * Computes the restore order of the collected objects, or reports why there is none.
+ * @param live see {@link buildGraph}
+ */
+export function restoreOrderOf(
+  { included, listed, missingNamespaces, leftOut, support }: Collection,
+  spec: DRScenarioSpec,
+  live: readonly KubeObject[] = objectsOf(listed),
+): Order {
+  const objects = objectsOf(included);
+  if (selectsNothing(objects, leftOut)) return { kind: 'nothing-selected', missingNamespaces };
+  const { infer, edges } = spec.dependencies;
+  const order = buildGraph(objects, edges, infer, leftOut, support.rules, live);
+  return order.kind === 'graph' ? order : { kind: 'unorderable', problem: order };
+}
+
+/**
+ * Finds the namespaces that were deleted during a capture. Kubernetes empties one kind by kind, so the capture may have
+ * only a part of it: too much to count as a mass deletion, and too little to run.
+ * Reads from the API server, because the watch of namespaces may lag behind the others. @throws KubeError
+ */
+export async function deletedNamespaceMessages(
+  { listed }: Pick<Collection, 'listed'>,
+  source: Cluster,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const namespaces = [...listed.values()].filter(
+    ({ type, object }) => type.group === '' && type.kind === 'Namespace' && isPresent(object),
+  );
+  const messages = await inParallel(namespaces, MAX_PARALLEL_REQUESTS, async ({ type, object }) => {
+    const { name, uid } = object.metadata;
+    const live = await getFrom(source, type, { name }, signal);
+    return isPresent(live) && live?.metadata.uid === uid
+      ? []
+      : [`namespace ${name} was deleted during the capture, which will be repeated`];
+  });
+  return messages.flat();
 }

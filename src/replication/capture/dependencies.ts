@@ -55,13 +55,15 @@ interface Selection {
   readonly leftOut: readonly LeftOut[];
 }
 
-interface Supported {
-  /** The selected objects and their dependencies, sorted by key. */
-  readonly supported: ReadonlyMap<string, SourceObject>;
+export interface Dependencies {
+  /** The objects to replicate, sorted by refKey: the selected ones and their dependencies. */
+  readonly included: ReadonlyMap<string, SourceObject>;
   readonly leftOut: readonly LeftOut[];
-  readonly withheld: readonly ForbiddenRead[];
+  /** Dependencies that Antipode is not permitted to read. */
+  readonly forbidden: readonly ForbiddenRead[];
+  /** Cluster-scoped dependencies that the access rules deny because they serve other teams. */
   readonly denied: readonly MissingDependency[];
-  /** The source's MutatingWebhookConfigurations that serve none of the included objects. */
+  /** The source's MutatingWebhookConfigurations that are neither replicated nor excluded by the user. */
   readonly injectors: readonly KubeObject[];
 }
 
@@ -69,7 +71,7 @@ interface Supported {
 interface SearchState {
   readonly supported: Map<string, SourceObject>;
   readonly left: LeftOut[];
-  readonly withheld: ForbiddenRead[];
+  readonly forbidden: ForbiddenRead[];
   readonly denied: MissingDependency[];
   /** Every object read so far, included or not. Used to look up owners. */
   readonly seen: Map<string, SourceObject>;
@@ -87,12 +89,12 @@ export async function addDependencies(
   source: SourceReader,
   options: SupportOptions & { readonly refusal: Refusal },
   signal: AbortSignal,
-): Promise<Supported> {
+): Promise<Dependencies> {
   const forbidden: ForbiddenRead[] = [];
   const state: SearchState = {
     supported: new Map(chosen),
     left: [...leftOut],
-    withheld: forbidden,
+    forbidden,
     denied: [],
     seen: new Map(listed.objects),
     visited: new Set(leftOut.map(({ key }) => key)),
@@ -121,13 +123,9 @@ export async function addDependencies(
   const injectors = unserved.filter(
     (object) => object.kind === 'MutatingWebhookConfiguration' && !options.excluded(refOf(object)),
   );
-  return {
-    supported: sortedByKey(supported),
-    leftOut: left,
-    withheld: forbidden,
-    denied: state.denied,
-    injectors,
-  };
+  // Sorting makes the result independent of the order in which the lists arrived.
+  const included = new Map([...supported].toSorted(([a], [b]) => (a < b ? -1 : 1)));
+  return { included, leftOut: left, forbidden, denied: state.denied, injectors };
 }
 
 /** These could not be restored, because their Namespace is omitted. */
@@ -138,7 +136,7 @@ const inTerminatingNamespaces = ({ supported, seen }: SearchState): readonly Lef
   });
 
 async function readWanted(
-  { left, withheld: forbidden }: SearchState,
+  { left, forbidden }: SearchState,
   wanted: readonly Reference[],
   source: SourceReader,
   signal: AbortSignal,
@@ -156,7 +154,7 @@ async function readWanted(
 
 /** Lists possible Service backends in unselected namespaces that references have led into. */
 async function listNewNamespaces(
-  { supported, seen, candidates, listedNamespaces, withheld: forbidden }: SearchState,
+  { supported, seen, candidates, listedNamespaces, forbidden }: SearchState,
   source: SourceReader,
   { excluded }: SupportOptions,
   signal: AbortSignal,
@@ -210,19 +208,15 @@ async function candidatesOf(
   signal: AbortSignal,
 ): Promise<Map<string, SourceObject>> {
   const types = typesOf(source, CLUSTER_WIDE_SERVING_KINDS);
-  const wide = await Promise.all(
-    types.map((type) => listClusterWide(source, type, signal, (part) => forbidden.push(part))),
-  );
+  const onDenied = (part: ReadScope) => forbidden.push(part);
+  const wide = await Promise.all(types.map((type) => listClusterWide(source, type, signal, onDenied)));
   const bindingTypes = typesOf(source, ['RoleBinding.rbac.authorization.k8s.io']);
-  const bindings = await listKinds(source, bindingTypes, [KUBE_SYSTEM], signal, (part) =>
-    forbidden.push(part),
-  );
-  return new Map(
-    [...wide.flat(), ...bindings.objects.values(), ...listed.objects.values()].map((found) => [
-      keyOf(found),
-      found,
-    ]),
-  );
+  const bindings = await listKinds(source, bindingTypes, [KUBE_SYSTEM], signal, onDenied);
+  return new Map([
+    ...wide.flat().map((one) => [keyOf(one), one] as const),
+    ...bindings.objects,
+    ...listed.objects,
+  ]);
 }
 
 /** Resolves kind names, skipping those that the source does not serve. */
@@ -231,9 +225,4 @@ function typesOf(source: SourceReader, kinds: readonly string[]): readonly Resou
     const [kind = '', ...group] = name.split('.');
     return source.kinds.lookup(group.join('.'), kind) ?? [];
   });
-}
-
-/** Makes the result independent of the order in which the lists arrived. */
-function sortedByKey(found: ReadonlyMap<string, SourceObject>): ReadonlyMap<string, SourceObject> {
-  return new Map([...found].toSorted(([a], [b]) => (a < b ? -1 : 1)));
 }

@@ -5,16 +5,13 @@ import type { CapturePreview, Regions } from '../engine.ts';
 import { newestPoint } from '../points/points.ts';
 import type { ScenarioIdentity } from '../scenario.ts';
 import { viewOf } from '../source/view.ts';
-import { chooseAll, NO_DATA, plannedData, regionPairOf, type VolumeData } from '../volumes/choose/choose.ts';
-import { type FactsRequest, volumeFacts } from '../volumes/choose/facts.ts';
-import { baselinesFromManifest, NO_BASELINES, updateBaselines } from './baselines.ts';
-import { draftOf, orderOf } from './build-manifest.ts';
+import { chooseAll, NO_DATA, plannedData, regionPairOf } from '../volumes/choose/choose.ts';
+import { volumeFacts } from '../volumes/choose/facts.ts';
+import { baselinesFromManifest, NO_BASELINES, readZones, updateBaselines } from './baselines.ts';
+import { draftOf, measureObjects, orderOf } from './build-manifest.ts';
 import type { CaptureDeps } from './capture.ts';
-import { collectFrom, dependencyDetailsOf } from './collect.ts';
-import { measureObjects } from './measure-objects.ts';
-import { readZones } from './pod-zones.ts';
+import { collectFrom, dependencyDetailsOf, restoreOrderOf } from './collect.ts';
 import { readerWarnings } from './reader-warnings.ts';
-import { restoreOrderOf } from './restore-order.ts';
 import { pvcsIn } from './with-data.ts';
 
 type SurveyDeps = Pick<CaptureDeps, 'clock' | 'memory' | 'mirrors' | 'trials' | 'mover'>;
@@ -40,27 +37,27 @@ export async function survey(
   const { graph } = order;
   await measureObjects(collection, clock, signal);
   const dependencies = dependencyDetailsOf(collection);
-  const request = { claims: pvcsIn(collection), spec, regions, creator: { owner: scenario }, mover };
-  const data = await dataOf({ ...request, copiedBefore: new Set() }, trials, signal);
+  const claims = pvcsIn(collection);
+  const request = {
+    claims,
+    spec,
+    regions,
+    creator: { owner: scenario },
+    mover,
+    copiedBefore: new Set<string>(),
+  };
+  const data =
+    claims.length === 0
+      ? NO_DATA
+      : plannedData(chooseAll(await volumeFacts(request, signal), spec, regionPairOf(spec, regions), trials));
   const warnings = [
     ...readerWarnings(collection, dependencies, view, spec.source.region),
     ...(data.warnings ?? []),
     ...snapshotSkewWarnings(data.volumes, orderOf(graph)),
   ];
-  const parts = { collection, graph, warnings, orderWarnings: order.warnings, data };
-  return {
-    kind: 'seen',
-    draft: draftOf({
-      ...parts,
-      dependencies,
-      baselines: NO_BASELINES,
-      scenario,
-      spec,
-      name: '',
-      capturedAt: view.asOf(),
-      clock,
-    }),
-  };
+  const parts = { scenario, spec, collection, dependencies, graph, warnings, data, clock };
+  const unpublished = { name: '', baselines: NO_BASELINES, capturedAt: view.asOf() };
+  return { kind: 'seen', draft: draftOf({ ...parts, ...unpublished, orderWarnings: order.warnings }) };
 }
 
 /** See Points.baselines. */
@@ -77,16 +74,4 @@ export async function readBaselines(
   const collection = await collectFrom(spec, view.reader, signal);
   const zones = await readZones(collection, before, source, signal);
   return updateBaselines(collection, before, { isHealthy, at: deps.clock.now(), zones });
-}
-
-async function dataOf(
-  request: FactsRequest,
-  trials: SurveyDeps['trials'],
-  signal: AbortSignal,
-): Promise<VolumeData> {
-  const { claims, spec, regions } = request;
-  if (claims.length === 0) return NO_DATA;
-  return plannedData(
-    chooseAll(await volumeFacts(request, signal), spec, regionPairOf(spec, regions), trials),
-  );
 }

@@ -2,19 +2,15 @@
 
 import { refKey } from '../../api/object.ts';
 import { missingReleaseWarnings } from '../../domain/graph/gitops/helm-releases.ts';
-import { failedApiWarnings } from '../source/failed-apis.ts';
+import { qualifiedResource } from '../../system/kube/resource-types.ts';
+import { failedApiWarnings } from '../source/reader.ts';
 import type { View } from '../source/view.ts';
 import type { Collection, DependencyDetails } from './collect.ts';
 import { type ForbiddenRead, objectsOf } from './dependencies.ts';
 
 /** @param region the name of the source region */
 export function readerWarnings(
-  {
-    kinds,
-    unknownNameWarnings,
-    forbidden,
-    included,
-  }: Pick<Collection, 'included' | 'kinds' | 'unknownNameWarnings' | 'forbidden'>,
+  { kinds, unknownNameWarnings, forbidden, included }: Collection,
   { servicesWithoutBackend }: DependencyDetails,
   { unwatched }: Pick<View, 'unwatched'>,
   region: string,
@@ -36,10 +32,9 @@ export const forbiddenReadWarnings = (
 ): readonly string[] => withheld.map((part) => describeForbidden(part, region));
 
 function describeForbidden({ type, namespace, name, by }: ForbiddenRead, region: string): string {
-  const { group, kind, resource } = type;
-  const qualifiedResource = group === '' ? resource : `${resource}.${group}`;
+  const { group, kind } = type;
   const remedy = (verb: string) =>
-    `grant the operator's user in ${region} permission to ${verb} ${qualifiedResource}`;
+    `grant the operator's user in ${region} permission to ${verb} ${qualifiedResource(type)}`;
   if (name === undefined) {
     const where = namespace === undefined ? '' : ` in namespace ${namespace}`;
     return `listing ${kind}${where} is forbidden, so dependencies of that kind are not in the recovery point: ${remedy('list')}`;

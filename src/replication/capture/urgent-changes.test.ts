@@ -7,6 +7,7 @@ import { partialCluster } from '../../../test/support/region.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { millis } from '../../domain/base/time.ts';
 import { DEPLOYMENTS, PVCS } from '../../system/kube/resource-types.ts';
+import { unlimitedMemory } from '../../system/memory/size-limits.ts';
 import { startKind } from '../source/mirror-kind.ts';
 import { pvcsBoundSince, urgentChangeSince } from './urgent-changes.ts';
 
@@ -30,7 +31,7 @@ function watching(pvcs: readonly KubeObject[]) {
     }),
   });
   const coverage = { namespaces: new Set(['shop', 'other']), names: new Set<string>(), everything: false };
-  const options = { limit: undefined, watchTimeout: undefined, pvcUse: undefined };
+  const options = { limit: unlimitedMemory().limits.scenario, watchTimeout: undefined, pvcUse: undefined };
   return startKind(cluster, PVCS, coverage, { at: manualClock().tick(), version: '1' }, options);
 }
 

@@ -5,7 +5,7 @@
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { firstLines } from '../../domain/base/first-few.ts';
-import type { Log } from '../../system/runtime/log.ts';
+import { orError } from '../../system/runtime/deadline.ts';
 import type { Store } from '../../system/store/store.ts';
 import { PointDamagedError, type PublishedPoint, type Regions, type VerifyResult } from '../engine.ts';
 import { compare, differingFields, type SourceObjects } from '../objects/compare.ts';
@@ -13,11 +13,11 @@ import { objectDigest } from '../objects/digest.ts';
 import { normalize } from '../objects/normalize.ts';
 import { damagedPointError, eachStoredObject, findArchiveProblem } from '../points/points.ts';
 import { areUnchanged } from '../source/mirror-reader.ts';
-import { type View, type ViewDeps, viewFingerprint, viewOf } from '../source/view.ts';
+import { type View, viewFingerprint, viewOf } from '../source/view.ts';
 import { confirmation } from '../volumes/methods/method.ts';
-import type { MoverDeps } from '../volumes/mover/access.ts';
+import { verifyVolumeCopies } from '../volumes/methods/methods.ts';
 import type { SampleSchedule } from '../volumes/verify/sample-schedule.ts';
-import { verifyVolumeCopies } from '../volumes/verify/verify-copies.ts';
+import type { CaptureDeps } from './capture.ts';
 import {
   type CaptureCache,
   captureInputsKey,
@@ -30,14 +30,8 @@ import { collectFrom } from './collect.ts';
 /** There can be thousands of differences. */
 const MAX_LISTED_DIFFERENCES = 20;
 
-export interface VerifyDeps extends ViewDeps {
-  readonly store: Store;
-  readonly cache: CaptureCache;
+export interface VerifyDeps extends CaptureDeps {
   readonly samples: SampleSchedule;
-  readonly mover?: MoverDeps | undefined;
-  readonly log: Log;
-  /** The uid of the objective cluster, if known. */
-  readonly objective?: string | undefined;
 }
 
 /** See Points.verify. @throws KubeError, StoreError */
@@ -121,12 +115,8 @@ async function findDamage(
   const visit = (stored: KubeObject): void => {
     digests.set(objectKey(stored), objectDigest(stored, manifest.formatVersion));
   };
-  try {
-    await eachStoredObject(store, point, visit, signal);
-  } catch (error) {
-    if (!(error instanceof PointDamagedError)) throw error;
-    return error.message;
-  }
+  const damage = await orError(eachStoredObject(store, point, visit, signal), PointDamagedError);
+  if (damage !== undefined) return damage.message;
   const problem = findArchiveProblem(manifest, digests);
   return problem === undefined ? undefined : damagedPointError(store, manifest.name, problem).message;
 }
@@ -147,13 +137,10 @@ async function changedFields(
   const visit = (stored: KubeObject): void => {
     const key = objectKey(stored);
     const live = now.included.get(key)?.object;
-    if (live === undefined || !isSameVersion(live, stored)) return;
+    if (live === undefined || live.metadata.resourceVersion !== stored.metadata.resourceVersion) return;
     if (objectDigest(live, format) !== objectDigest(stored, format))
       fields.set(key, differingFields(normalize(stored, format), normalize(live, format)));
   };
   await eachStoredObject(store, point, visit, signal);
   return fields;
 }
-
-const isSameVersion = (a: KubeObject, b: KubeObject): boolean =>
-  a.metadata.resourceVersion === b.metadata.resourceVersion;

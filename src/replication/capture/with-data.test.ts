@@ -7,12 +7,14 @@ import { manualClock } from '../../../test/support/manual-clock.ts';
 import { type MemoryCluster, memoryCluster } from '../../../test/support/memory-cluster.ts';
 import { anObject } from '../../../test/support/objects.ts';
 import { partialCluster } from '../../../test/support/region.ts';
+import { moverWithoutBucket } from '../../../test/support/services.ts';
 import { silent } from '../../../test/support/silent-log.ts';
 import { directoryStore } from '../../../test/support/store/directory-store.ts';
 import { SERVED } from '../../../test/support/volumes/served.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { VolumeStrategy } from '../../api/v1alpha1/dr-scenario-volumes.ts';
+import { unlimitedMemory } from '../../system/memory/size-limits.ts';
 import type { Store } from '../../system/store/store.ts';
 import type { CaptureResult, PublishedPoint, Regions } from '../engine.ts';
 import { createManifestCache } from '../points/list.ts';
@@ -32,7 +34,11 @@ const claim = anObject('PersistentVolumeClaim', 'shop/db', {
 });
 /** Neither region has snapshots, VolSync or the volume any more. */
 const bare = (name: string) =>
-  partialCluster(name, { discover: async () => [], typeFor: async () => undefined });
+  partialCluster(name, {
+    discover: async () => [],
+    typeFor: async () => undefined,
+    list: async () => ({ items: [], resourceVersion: '' }),
+  });
 
 let root: string;
 let store: Store;
@@ -183,8 +189,14 @@ async function captureAfter(
     store,
     manifests: createManifestCache(),
     busy: new Set<string>(),
-    view: { log: silent, clock, mirrors: undefined },
-    volumes: { clock, log: silent, trials: createDriverKnowledge(clock), creator },
+    view: { log: silent, clock, mirrors: undefined, memory: unlimitedMemory() },
+    volumes: {
+      clock,
+      log: silent,
+      trials: createDriverKnowledge(clock),
+      creator,
+      mover: moverWithoutBucket({ clock, log: silent }),
+    },
     last,
     conclude: async (seen: VolumeCaptureResult): Promise<CaptureResult> => {
       concluded.push(seen);

@@ -73,7 +73,10 @@ export async function captureWithData(
   let directFailure: string | undefined;
   const attempt = async (claims: readonly KubeObject[]): Promise<AttemptResult> => {
     // Each attempt uses its own name, because the first attempt's snapshots may still be terminating.
-    const name = await reserveName(capture, names, signal);
+    const desired = pointName(capture.scenario, toRfc3339(capture.volumes.clock.now()));
+    const name = await freeName(capture.store, desired, busy, signal);
+    busy.add(name);
+    names.push(name);
     const ending = new AbortController();
     const direct: string[] = [];
     const onDirectRead = (keys: readonly string[]) => direct.push(...keys);
@@ -100,19 +103,6 @@ export async function captureWithData(
   } finally {
     for (const name of names) busy.delete(name);
   }
-}
-
-/** Reserves a free name by adding it to both `busy` and `names`. */
-async function reserveName(
-  { store, scenario, busy, volumes }: DataCapture,
-  names: string[],
-  signal: AbortSignal,
-): Promise<string> {
-  const desiredName = pointName(scenario, toRfc3339(volumes.clock.now()));
-  const name = await freeName(store, desiredName, busy, signal);
-  busy.add(name);
-  names.push(name);
-  return name;
 }
 
 /**
@@ -181,7 +171,7 @@ async function concludeSnapshots(
   const pvcs = pvcsIn(collection);
   const unseen = pvcs
     .filter(hasVolume)
-    .map((claim) => objectKey(claim))
+    .map(objectKey)
     .filter((key) => !cut.claims.has(key));
   if (unseen.length > 0) return { kind: 'missed', claims: pvcs, unseen };
   const settled = await cut.settle(signal);

@@ -117,6 +117,7 @@ async function aRegion({ detected = 'process postgres', failing = '', result = {
     secrets: async () => key,
     slots: createSlots(),
     transfers: createTransfers(clock, () => undefined),
+    autoscalingOf: () => undefined,
     store: directoryStore(directory),
     bucket: spec.replication.store,
   };

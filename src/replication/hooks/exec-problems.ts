@@ -14,14 +14,9 @@ export function problemOf(
 ): string | undefined {
   const output = result.output === '' ? '' : `: ${result.output}`;
   const where = `in Pod ${name}, container ${container}`;
-  switch (result.kind) {
-    case 'exited':
-      return result.code === 0 ? undefined : `ended with exit code ${result.code} ${where}${output}`;
-    case 'not-started':
-      return `could not be started ${where}: ${result.message}`;
-    case 'timed-out':
-      break;
-  }
+  if (result.kind === 'not-started') return `could not be started ${where}: ${result.message}`;
+  if (result.kind === 'exited')
+    return result.code === 0 ? undefined : `ended with exit code ${result.code} ${where}${output}`;
   return `did not end within ${formatDuration(timeout)} ${where}, and may still be running there${output}`;
 }
 

@@ -88,21 +88,15 @@ export async function startHold(
   await waitAtMost(clock, timeout, Promise.race([locked.promise, ended]), signal);
   if (!seen.isHeld) {
     input.resolve();
-    let problem: string | undefined;
+    let end: Omit<Released, 'lines'> | undefined;
+    const noted = ended.then((value) => (end = value));
     // The command may still get its lock, which must not overlap with that of the next member.
-    await waitAtMost(
-      clock,
-      seconds(10),
-      ended.then(
-        (end) =>
-          (problem =
-            end.took >= maxDuration
-              ? `did not get its lock in Pod ${pod.name} by the deadline of ${formatDuration(maxDuration)}: ${remedy}`
-              : end.problem),
-      ),
-      signal,
+    await waitAtMost(clock, seconds(10), noted, signal);
+    if (end !== undefined && end.took >= maxDuration)
+      return `did not get its lock in Pod ${pod.name} by the deadline of ${formatDuration(maxDuration)}: ${remedy}`;
+    return (
+      end?.problem ?? `did not print the line ${HELD} within ${formatDuration(timeout)} in Pod ${pod.name}`
     );
-    return problem ?? `did not print the line ${HELD} within ${formatDuration(timeout)} in Pod ${pod.name}`;
   }
   const released = ended.then(({ problem, took }) => {
     if (seen.isReleased) return { problem, took, lines };
@@ -112,12 +106,9 @@ export async function startHold(
         : `lost its lock before the copy was complete: ${problem ?? `it ended in Pod ${pod.name} without waiting for its standard input to close`}`;
     return { problem: early, took, lines };
   });
-  return {
-    lines,
-    ended: released,
-    release: () => {
-      input.resolve();
-      return released;
-    },
+  const release = (): Promise<Released> => {
+    input.resolve();
+    return released;
   };
+  return { lines, ended: released, release };
 }

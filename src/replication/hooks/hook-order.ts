@@ -98,12 +98,8 @@ function heldHooks(cluster: Cluster, clock: Clock, signal: AbortSignal) {
   const releases: (() => Promise<readonly HookOutcome[]>)[] = [];
   const hold: NonNullable<HookOptions['hold']> = async (pod, hook, timeout) => {
     const maxDuration = parseDuration(hook.hold?.maxDuration ?? '') ?? minutes(1);
-    const started = await startHold(
-      pod,
-      { command: hook.command ?? [], timeout, maxDuration },
-      { cluster, clock },
-      signal,
-    );
+    const request = { command: hook.command ?? [], timeout, maxDuration };
+    const started = await startHold(pod, request, { cluster, clock }, signal);
     if (typeof started === 'string') return started;
     releases.push(async () => {
       const { problem } = await started.release();
@@ -154,9 +150,8 @@ async function retryAfterCapture(
   maxCommandTimeout?: Millis,
 ): Promise<readonly HookOutcome[]> {
   const since = clock.tick();
-  const options = maxCommandTimeout === undefined ? { progress } : { progress, maxCommandTimeout };
   for (let backoff: Millis = INITIAL_BACKOFF; ; backoff = millis(Math.min(backoff * 2, MAX_BACKOFF))) {
-    const outcomes = await runHooks('AfterCapture', hooks, source, signal, options);
+    const outcomes = await runHooks('AfterCapture', hooks, source, signal, { progress, maxCommandTimeout });
     const isLate = between(since, clock.tick()) + backoff > retryFor;
     if (isLate || !outcomes.some(isRetryableOutcome)) return outcomes;
     await clock.sleep(backoff, signal);

@@ -98,14 +98,7 @@ export function execTargetIn(pod: KubeObject, requested: string | undefined): Ho
   const container =
     requested === undefined ? (existing(defaultContainer(pod)) ?? names[0]) : existing(requested);
   const { namespace = '', name, uid = name } = pod.metadata;
-  return container === undefined
-    ? undefined
-    : {
-        namespace,
-        name,
-        uid,
-        container,
-        isTerminating: isTerminating(pod),
-        instance: controllerNamed(pod, VMI),
-      };
+  if (container === undefined) return undefined;
+  const instance = controllerNamed(pod, VMI);
+  return { namespace, name, uid, container, isTerminating: isTerminating(pod), instance };
 }

@@ -2,16 +2,16 @@
  * Runs the user's hook commands, around a capture or after a restore, in every matching running Pod and reports the
  * outcome of each hook. The effects of a hook that fails partway are not undone.
  */
-
 import type { HookSpec } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { firstLines } from '../../domain/base/first-few.ts';
 import { type Millis, millis, parseDuration, seconds } from '../../domain/base/time.ts';
+import { unfreezeTimeoutOf } from '../../domain/graph/kubevirt/freeze.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
+import { VMI_ACTIONS } from '../../system/kube/resource-types.ts';
 import { isRejection } from '../../system/request-outcome.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';
 import { describeExecError, problemOf } from './exec-problems.ts';
-import { freezeOrUnfreeze } from './freeze-guest.ts';
 import { type HookExecTarget, MAX_LISTED_HOOK_PODS, podsFor, podsText } from './pods.ts';
 
 export type When = HookSpec['when'];
@@ -37,7 +37,7 @@ export interface HookOptions {
   /** Results of earlier attempts. This attempt adds its own, even if it throws. Default: none. */
   readonly progress?: HookProgress;
   /** Caps the timeout of each command. */
-  readonly maxCommandTimeout?: Millis;
+  readonly maxCommandTimeout?: Millis | undefined;
   /** Starts a hook that has `hold`, and returns why it got no lock, if so. */
   readonly hold?: (pod: HookExecTarget, hook: HookSpec, timeout: Millis) => Promise<string | undefined>;
 }
@@ -56,14 +56,14 @@ export async function runHooks(
   hooks: readonly HookSpec[],
   cluster: Cluster,
   signal: AbortSignal,
-  { progress = noProgress(), maxCommandTimeout, hold }: HookOptions = {},
+  { progress = noProgress(), ...options }: HookOptions = {},
 ): Promise<readonly HookOutcome[]> {
   const outcomes: HookOutcome[] = [];
   for (const hook of hooks) {
     if (hook.when !== when) continue;
     signal.throwIfAborted();
     const known = progress.hooks.get(keyOf(hook));
-    const outcome = known ?? (await runHook(hook, cluster, { progress, maxCommandTimeout, hold }, signal));
+    const outcome = known ?? (await runHook(hook, cluster, { ...options, progress }, signal));
     if (!isRetryableOutcome(outcome)) progress.hooks.set(keyOf(hook), outcome);
     outcomes.push(outcome);
     if (outcome.kind === 'failed' && when !== 'AfterCapture') break;
@@ -77,19 +77,15 @@ export const isRetryableOutcome = (outcome: HookOutcome): boolean =>
 /** The key includes the selector, because one hook may run for several Pod templates with different labels. */
 const keyOf = ({ name, podSelector }: HookSpec): string => JSON.stringify([name, podSelector]);
 
-interface Run {
-  readonly hold: HookOptions['hold'];
-  readonly progress: HookProgress;
-  readonly maxCommandTimeout: Millis | undefined;
-}
-
 async function runHook(
   hook: HookSpec,
   cluster: Cluster,
-  { progress, maxCommandTimeout, hold }: Run,
+  { progress, maxCommandTimeout, hold }: HookOptions & { readonly progress: HookProgress },
   signal: AbortSignal,
 ): Promise<HookOutcome> {
-  const timeout = timeoutOf(hook, maxCommandTimeout);
+  const timeout = millis(
+    Math.min(parseDuration(hook.timeout) ?? seconds(30), maxCommandTimeout ?? Number.POSITIVE_INFINITY),
+  );
   let results: readonly PodResult[];
   try {
     const selection = await podsFor(hook, cluster, signal);
@@ -134,11 +130,6 @@ function summarise(hook: HookSpec, results: readonly PodResult[]): HookOutcome {
 
 const isRetryable = ({ again }: PodResult): boolean => again;
 
-function timeoutOf({ timeout }: HookSpec, maxCommandTimeout: Millis | undefined): Millis {
-  const configured = parseDuration(timeout) ?? seconds(30);
-  return maxCommandTimeout === undefined ? configured : millis(Math.min(configured, maxCommandTimeout));
-}
-
 export function failed({ name, onFailure }: HookSpec, problem: string, again: boolean): HookOutcome {
   const message = `hook ${name}: ${problem}`;
   return { kind: onFailure === 'Continue' ? 'warning' : 'failed', message, again };
@@ -172,5 +163,54 @@ async function runIn(
     // A Pod that has disappeared since it was listed may have a replacement.
     const again = !isRejection(error) || error.code === 'NotFound';
     return { problem: describeExecError(error), again, isTerminating };
+  }
+}
+
+export interface GuestResult {
+  /** Undefined if the request succeeded. */
+  readonly problem: string | undefined;
+  readonly again: boolean;
+}
+
+const DONE: GuestResult = { problem: undefined, again: false };
+
+/**
+ * Freezes and unfreezes the file systems of a KubeVirt guest, through the launcher Pod's VirtualMachineInstance.
+ * Freezes the guest for a BeforeCapture hook, and unfreezes it otherwise. Both are idempotent.
+ */
+async function freezeOrUnfreeze(
+  { namespace, name: pod, instance: name }: HookExecTarget,
+  hook: HookSpec,
+  timeout: Millis,
+  cluster: Cluster,
+  signal: AbortSignal,
+): Promise<GuestResult> {
+  const isFreeze = hook.when === 'BeforeCapture';
+  if (name === undefined) {
+    const problem = `Pod ${pod} does not run a virtual machine: change podSelector to match only launcher Pods`;
+    return isFreeze ? { problem, again: false } : DONE;
+  }
+  const subresource = isFreeze ? 'freeze' : 'unfreeze';
+  // KubeVirt reads a Go duration, which has no days.
+  const body = isFreeze ? { unfreezeTimeout: `${Math.ceil(unfreezeTimeoutOf(hook) / 1000)}s` } : {};
+  try {
+    await cluster.putSubresource(
+      VMI_ACTIONS,
+      { namespace, name },
+      { subresource, body, timeout, isRelease: !isFreeze },
+      signal,
+    );
+    return DONE;
+  } catch (error) {
+    signal.throwIfAborted();
+    if (!(error instanceof KubeError)) throw error;
+    // An instance that is gone or no longer running is not frozen.
+    if (!isFreeze && (error.code === 'NotFound' || error.code === 'Conflict')) return DONE;
+    const remedy =
+      error.denial === 'rbac'
+        ? `Set hooks.enabled=true in the chart's release in ${cluster.name}`
+        : 'Check that the QEMU guest agent runs in it';
+    const problem = `could not ${subresource} the guest of ${name}: ${error.message}. ${remedy}`;
+    return { problem, again: !isRejection(error) };
   }
 }

@@ -3,13 +3,118 @@
  * the credentials of the store. restic reads only the index, the folders on the path, and the file.
  */
 import { posix } from 'node:path';
-import type { FileEntry } from '../../domain/data/mover/file-list.ts';
+import { z } from 'zod';
+import { parseJson } from '../../api/fields.ts';
+import { firstFew } from '../../domain/base/first-few.ts';
+import { type FileEntry, fileEntry } from '../../domain/data/mover/file-list.ts';
 import type { Connection } from '../../domain/data/mover/task.ts';
 import { InspectError, NoSuchPathError } from './error.ts';
-import { listedName } from './file-names.ts';
+import { listedName, nameMatcher, unquotedName } from './file-names.ts';
 import { folderMark, mayBeArchive, type Peeked, peek } from './folder-archive.ts';
-import { resolvePath } from './resolve-path.ts';
-import { parseTree, type TreeNode } from './tree.ts';
+
+// Parses folders as restic stores them, and resolves paths through them. Unlike the output of `restic ls`, they have
+// exact names and link targets.
+
+const treeNode = fileEntry
+  .pick({ type: true, size: true, mtime: true })
+  .extend({ name: z.string(), linktarget: z.string().default(''), linktarget_raw: z.string().optional() })
+  .transform(({ name, linktarget, linktarget_raw: raw, ...rest }) => ({
+    ...rest,
+    name: unquotedName(name),
+    target: raw === undefined ? Buffer.from(linktarget) : Buffer.from(raw, 'base64'),
+  }));
+type TreeNode = z.infer<typeof treeNode>;
+
+/** In `{"nodes":[{`. */
+const NODE_DEPTH = 3;
+
+/**
+ * A folder is one JSON value of any size, so only one entry is held at a time, without its list of blobs.
+ * @throws InspectError
+ */
+export async function* parseTree(json: AsyncIterable<Uint8Array>): AsyncIterable<TreeNode> {
+  const decoder = new TextDecoder();
+  let [depth, node, unfinished] = [0, '', ''];
+  for await (const chunk of json) {
+    const text = unfinished + decoder.decode(chunk, { stream: true });
+    unfinished = '';
+    for (const { 0: token, index } of text.matchAll(/"[^"\\]*(?:\\.[^"\\]*)*"|[^"[\]{}]+|./gs)) {
+      if (token === '"') {
+        unfinished = text.slice(index);
+        break;
+      }
+      const before = depth;
+      if (token === '{' || token === '[') depth += 1;
+      if (token === '}' || token === ']') depth -= 1;
+      if (before === NODE_DEPTH || depth === NODE_DEPTH) node += token;
+      if (before !== NODE_DEPTH || depth >= NODE_DEPTH) continue;
+      const { data } = treeNode.safeParse(parseJson(node));
+      if (data === undefined)
+        throw new InspectError('restic listed an entry in an unknown format: restore the PVC with --copy-to');
+      node = '';
+      yield data;
+    }
+  }
+}
+
+/** Each costs a run of restic. */
+const MAX_LINKS = 8;
+
+export interface Resolved {
+  readonly path: Buffer;
+  /** Undefined for a folder. */
+  readonly node: TreeNode | undefined;
+}
+
+const pathOf = (nodes: readonly TreeNode[]): Buffer =>
+  Buffer.from(`/${nodes.map(({ name }) => name.toString('latin1')).join('/')}`, 'latin1');
+
+const namesIn = (path: string): string[] => path.split('/').filter((name) => name !== '' && name !== '.');
+
+/**
+ * Finds the entry of a snapshot that a typed path means, through links and other spellings of its names.
+ * @throws InspectError
+ */
+async function resolvePath(
+  typed: string,
+  readFolder: (path: Buffer) => AsyncIterable<TreeNode>,
+): Promise<Resolved> {
+  const remaining = namesIn(typed);
+  const walked: TreeNode[] = [];
+  const links: string[] = [];
+  const notFound = (): InspectError =>
+    new InspectError(
+      `${[`${typed} is not in this recovery point`, ...new Set(links)].join('; ')}. Paths start at the top of the volume, not at its mount point`,
+    );
+  const isFolder = (): boolean => (walked.at(-1)?.type ?? 'dir') === 'dir';
+  for (let name = remaining.shift(); name !== undefined; name = remaining.shift()) {
+    if (!isFolder()) throw notFound();
+    const node = name === '..' ? walked.pop() : await bestMatch(name, readFolder(pathOf(walked)));
+    if (node === undefined) throw notFound();
+    if (node.type === 'symlink') {
+      const target = listedName(node.target);
+      links.push(`${listedName(pathOf([...walked, node]))} is a link to ${target}`);
+      // What an absolute link means depends on where a Pod mounts the volume.
+      if (target.startsWith('/') || links.length > MAX_LINKS) throw notFound();
+      remaining.unshift(...namesIn(target));
+    } else if (name !== '..') walked.push(node);
+  }
+  return { path: pathOf(walked), node: isFolder() ? undefined : walked.at(-1) };
+}
+
+async function bestMatch(name: string, nodes: AsyncIterable<TreeNode>): Promise<TreeNode | undefined> {
+  const rankOf = nameMatcher(name);
+  const byRank = new Map<number, TreeNode[]>();
+  for await (const node of nodes) {
+    const rank = rankOf(node.name);
+    if (rank === 0) return node;
+    if (rank > 0) byRank.getOrInsert(rank, []).push(node);
+  }
+  const best = byRank.get(Math.min(...byRank.keys())) ?? [];
+  if (best.length <= 1) return best[0];
+  const names = best.map((node) => listedName(node.name));
+  throw new InspectError(`${name} matches ${firstFew(names, 3)}: copy the name from kubectl dr files`);
+}
 
 export interface SnapshotRequest {
   readonly command: 'tree' | 'dump';

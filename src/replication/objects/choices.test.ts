@@ -4,7 +4,7 @@ import type { KubeObject } from '../../api/object.ts';
 import type { TransformSpec } from '../../api/v1alpha1/dr-scenario-transforms.ts';
 import { isolated } from '../../domain/executions/dr-test/isolate-object.ts';
 import { compiledTransforms, transformForRecovery } from '../points/transformed-point.ts';
-import { takeOverPatch } from '../restore/replacement-patch.ts';
+import { takeOverPatch } from '../restore/existing-object.ts';
 import { droppedChoices, withChoices } from './choices.ts';
 import { objectDigest } from './digest.ts';
 

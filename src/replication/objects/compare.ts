@@ -46,10 +46,12 @@ export function compare(
   for (const { key, resourceVersion, digest } of manifest.objects) {
     const live = now.included.get(key)?.object;
     if (live === undefined || live.metadata.resourceVersion !== resourceVersion) changedSince += 1;
-    else if (objectDigest(live, manifest.formatVersion) !== digest)
+    else if (objectDigest(live, manifest.formatVersion) !== digest) {
+      const listed = firstFew(fields.get(key) ?? [], MAX_LISTED_FIELDS);
       differences.push(
-        `${key} differs from the source although it has not changed there${fieldSuffix(fields.get(key))}`,
+        `${key} differs from the source although it has not changed there${listed && `: ${listed}`}`,
       );
+    }
   }
   const settled = new Set([...manifest.objects, ...manifest.leftOut].map(({ key }) => key));
   const capturedAt = fromRfc3339(manifest.capturedAt);
@@ -63,12 +65,7 @@ export function compare(
   return { differences, compared: manifest.objects.length, changedSince };
 }
 
-const MAX_LISTED_FIELDS = 5;
-
-function fieldSuffix(fields: readonly string[] | undefined): string {
-  if (fields === undefined || fields.length === 0) return '';
-  return `: ${firstFew(fields, MAX_LISTED_FIELDS)}`;
-}
+export const MAX_LISTED_FIELDS = 5;
 
 /** Returns the deepest paths at which two values differ, sorted. */
 export function differingFields(a: unknown, b: unknown, path = ''): readonly string[] {

@@ -1,7 +1,13 @@
 import { describe, expect, test } from 'vitest';
 import { anObject } from '../../../test/support/objects.ts';
 import type { KubeObject } from '../../api/object.ts';
-import { reclaimedManagedFields, transferredManagedFields } from './field-ownership.ts';
+import {
+  intersectFields,
+  reclaimedManagedFields,
+  subtractFields,
+  transferredManagedFields,
+  unionFields,
+} from './field-ownership.ts';
 import { compactObject } from './managed-fields.ts';
 
 const entry = (manager: string, operation: string, fieldsV1: object, subresource?: string) => ({
@@ -101,4 +107,26 @@ describe('before an object is updated', () => {
       reclaimedManagedFields(web(note('here'), ours), compactObject(web(note('there')))),
     ).toBeUndefined();
   });
+});
+
+const item = (fields: object) => ({ 'f:spec': { 'f:env': { 'k:{"name":"A"}': fields } } });
+const whole = { '.': {}, 'f:name': {}, 'f:value': {} };
+const value = { 'f:value': {} };
+
+test.each([
+  ['shared: what both have', intersectFields, whole, value, value],
+  ['shared: nothing, when only one has it', intersectFields, { 'f:name': {} }, value, undefined],
+  ['shared: an item itself, whatever is below it', intersectFields, whole, {}, {}],
+  ['joined: what either has', unionFields, { 'f:name': {} }, value, { 'f:name': {}, 'f:value': {} }],
+  ['joined: an item itself beside what is below it', unionFields, {}, value, { '.': {}, 'f:value': {} }],
+  ['without: what only the first has', subtractFields, whole, value, { '.': {}, 'f:name': {} }],
+  ['without: nothing, when the other has all', subtractFields, value, whole, undefined],
+] as const)('%s', (_, combine, a, b, expected) => {
+  expect(combine(item(a), item(b))).toEqual(expected === undefined ? {} : item(expected));
+});
+
+test('an empty set contains no path, not even its root', () => {
+  expect(unionFields({}, item(value))).toEqual(item(value));
+  expect(intersectFields({}, item(value))).toEqual({});
+  expect(subtractFields(item(value), {})).toEqual(item(value));
 });

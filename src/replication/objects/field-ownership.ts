@@ -7,8 +7,43 @@ import { type Fields, fieldsAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { FIELD_MANAGER } from '../../api/ownership.ts';
 import { isUserManager } from '../../domain/graph/gitops/field-managers.ts';
-import { intersectFields, isEmpty, subtractFields, unionFields } from './field-sets.ts';
 import { type ManagedFieldsEntry, managedFieldsEntries } from './managed-fields.ts';
+
+// Set operations on the field sets in `managedFields` (FieldsV1). A set is a tree: `f:` steps into a field, and `k:`
+// or `v:` into a list item. A node includes its own path if it is empty or has a `.` key, and always its children.
+
+const SELF = '.';
+
+export const intersectFields = (a: Fields, b: Fields): Fields => combined(a, b, (inA, inB) => inA && inB);
+export const unionFields = (a: Fields, b: Fields): Fields => combined(a, b, (inA, inB) => inA || inB);
+export const subtractFields = (a: Fields, b: Fields): Fields => combined(a, b, (inA, inB) => inA && !inB);
+
+const isEmpty = (set: Fields): boolean => Object.keys(set).length === 0;
+
+type Choice = (inA: boolean, inB: boolean) => boolean;
+
+/** The root has no path of its own, so an empty root is the empty set. */
+function combined(a: Fields, b: Fields, choose: Choice): Fields {
+  return Object.fromEntries(below(a, b, choose));
+}
+
+function below(a: Fields | undefined, b: Fields | undefined, choose: Choice): readonly [string, Fields][] {
+  const steps = new Set([...Object.keys(a ?? {}), ...Object.keys(b ?? {})]);
+  steps.delete(SELF);
+  return [...steps].flatMap((step): [string, Fields][] => {
+    const node = nodeOf(fieldsAt(a, step), fieldsAt(b, step), choose);
+    return node === undefined ? [] : [[step, node]];
+  });
+}
+
+function nodeOf(a: Fields | undefined, b: Fields | undefined, choose: Choice): Fields | undefined {
+  const steps = below(a, b, choose);
+  const isChosen = choose(isMember(a), isMember(b));
+  if (steps.length === 0) return isChosen ? {} : undefined;
+  return Object.fromEntries(isChosen ? [[SELF, {}], ...steps] : steps);
+}
+
+const isMember = (node: Fields | undefined): boolean => node !== undefined && (isEmpty(node) || SELF in node);
 
 /**
  * Fields changed since the restore stay with their current manager. Fields that had no manager in the source, such as
@@ -29,19 +64,16 @@ export function transferredManagedFields(
   if (isEmpty(transferable)) return undefined;
   const transferred = managedFieldsEntries(captured)
     .filter(({ manager }) => manager !== FIELD_MANAGER)
-    .map((entry) => ({ ...entry, fieldsV1: transferableFields(entry, first, transferable) }));
+    // Field paths can differ between API versions, so entries for another version are kept whole.
+    .map((entry) =>
+      entry['apiVersion'] === first['apiVersion']
+        ? { ...entry, fieldsV1: intersectFields(entry.fieldsV1, transferable) }
+        : entry,
+    );
   const ours = { ...first, operation: 'Apply', fieldsV1: marks };
   const others = entries.filter((entry) => !isOurs(entry));
   return merged([...others, ...transferred, ours]).filter(({ fieldsV1 }) => !isEmpty(fieldsV1));
 }
-
-/** Field paths can differ between API versions, so entries for another version are kept whole. */
-const transferableFields = (
-  entry: ManagedFieldsEntry,
-  { apiVersion }: ManagedFieldsEntry,
-  transferable: Fields,
-): Fields =>
-  entry['apiVersion'] === apiVersion ? intersectFields(entry.fieldsV1, transferable) : entry.fieldsV1;
 
 /**
  * Converts Antipode's entries to a single Apply entry, and reclaims transferred fields that are no longer desired.

@@ -16,7 +16,11 @@ export function compactObject(object: KubeObject): KubeObject {
   const hasController = controllerOf(object) !== undefined;
   const managedFields = entriesOf(object)
     .filter((entry) => entry['subresource'] !== 'status')
-    .map((entry) => (hasController ? nameOnly(entry) : packed(entry)));
+    .map((entry) => {
+      const { manager, time, subresource, fieldsV1 } = entry;
+      if (hasController) return { manager, time, ...(subresource !== undefined && { subresource }) };
+      return isFields(fieldsV1) ? { ...entry, fieldsV1: JSON.stringify(fieldsV1) } : entry;
+    });
   return { ...object, metadata: { ...object.metadata, managedFields } };
 }
 
@@ -32,15 +36,6 @@ export function withoutCopiedMarks(object: KubeObject): KubeObject {
     if (values?.[key] === ownMark(object, map, key)) return current;
     return { ...current, metadata: { ...current.metadata, [map]: withoutKeys(values, [key]) ?? {} } };
   }, object);
-}
-
-function nameOnly({ manager, time, subresource }: Fields): Fields {
-  return { manager, time, ...(subresource === undefined ? {} : { subresource }) };
-}
-
-function packed(entry: Fields): Fields {
-  const { fieldsV1 } = entry;
-  return isFields(fieldsV1) ? { ...entry, fieldsV1: JSON.stringify(fieldsV1) } : entry;
 }
 
 /** Returns the archived form of an object, with only the complete entries that another cluster would accept. */

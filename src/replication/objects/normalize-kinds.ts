@@ -53,20 +53,12 @@ const RULES: Readonly<Record<string, Partial<KindRule>>> = {
   },
   Secret: { labels: TOKEN_LABELS, annotations: ['kubernetes.io/service-account.uid'], body: secret },
   Pod: { annotations: ['kubernetes.io/limit-ranger', 'kubernetes.io/config.'], body: pod },
-  'Deployment.apps': { body: (body) => template(body, ['spec', 'template']) },
-  'ReplicaSet.apps': { body: (body) => template(body, ['spec', 'template']) },
-  'DaemonSet.apps': { body: (body) => template(body, ['spec', 'template']) },
-  ReplicationController: { body: (body) => template(body, ['spec', 'template']) },
+  'Deployment.apps': { body: workload },
+  'ReplicaSet.apps': { body: workload },
+  'DaemonSet.apps': { body: workload },
+  ReplicationController: { body: workload },
   'StatefulSet.apps': { body: statefulSet },
-  'CronJob.batch': {
-    body: (body) =>
-      template(drop(body, ['spec', 'jobTemplate', 'metadata', 'creationTimestamp']), [
-        'spec',
-        'jobTemplate',
-        'spec',
-        'template',
-      ]),
-  },
+  'CronJob.batch': { body: cronJob },
   'Job.batch': { labels: JOB_LABELS, body: job },
   'ControllerRevision.apps': { body: (body) => edit(body, ['data'], withSortedKeys) },
 };
@@ -86,8 +78,13 @@ function withSortedKeys(value: unknown): unknown {
 }
 
 /** Old servers write `creationTimestamp: null` into templates. */
-function template(body: Fields, path: readonly string[]): Fields {
-  return drop(body, [...path, 'metadata', 'creationTimestamp']);
+function workload(body: Fields): Fields {
+  return drop(body, ['spec', 'template', 'metadata', 'creationTimestamp']);
+}
+
+function cronJob(body: Fields): Fields {
+  const plain = drop(body, ['spec', 'jobTemplate', 'metadata', 'creationTimestamp']);
+  return edit(plain, ['spec', 'jobTemplate'], (job) => (isFields(job) ? workload(job) : job));
 }
 
 function service(body: Fields, format: PointFormat): Fields {
@@ -155,22 +152,19 @@ function serviceAccount(name: string): (body: Fields) => Fields {
 }
 
 function statefulSet(body: Fields): Fields {
-  const plain = template(body, ['spec', 'template']);
-  return edit(plain, ['spec', 'volumeClaimTemplates', '*'], (claim) =>
+  return edit(workload(body), ['spec', 'volumeClaimTemplates', '*'], (claim) =>
     isFields(claim) ? drop(omit(claim, ['status']), ['metadata', 'creationTimestamp']) : claim,
   );
 }
 
 function job(body: Fields): Fields {
-  const plain = template(drop(body, ['spec', 'selector']), ['spec', 'template']);
+  const plain = workload(drop(body, ['spec', 'selector']));
   return dropEntries(plain, ['spec', 'template', 'metadata', 'labels'], JOB_LABELS);
 }
 
 const TOKEN_VOLUME = /^kube-api-access-[a-z0-9]{5}$/;
 
-function isInjectedToken(volume: unknown): boolean {
-  return TOKEN_VOLUME.test(textAt(volume, 'name') ?? '');
-}
+const withoutInjectedTokens = filtered((volume) => !TOKEN_VOLUME.test(textAt(volume, 'name') ?? ''));
 
 /** Removes what scheduling and admission added to a bare Pod. The ServiceAccount token is injected again. */
 function pod(body: Fields): Fields {
@@ -180,22 +174,11 @@ function pod(body: Fields): Fields {
     // Ephemeral containers cannot be given at creation; `serviceAccount` repeats serviceAccountName.
     return omit(spec, ['nodeName', 'priority', 'preemptionPolicy', 'ephemeralContainers', 'serviceAccount']);
   });
-  result = edit(
-    result,
-    ['spec', 'volumes'],
-    filtered((volume) => !isInjectedToken(volume)),
-  );
+  result = edit(result, ['spec', 'volumes'], withoutInjectedTokens);
   for (const containers of ['containers', 'initContainers'])
-    result = edit(
-      result,
-      ['spec', containers, '*', 'volumeMounts'],
-      filtered((mount) => !isInjectedToken(mount)),
-    );
-  return edit(
-    result,
-    ['spec', 'tolerations'],
-    filtered((toleration) => !isInjectedToleration(toleration)),
-  );
+    result = edit(result, ['spec', containers, '*', 'volumeMounts'], withoutInjectedTokens);
+  const withoutInjected = filtered((toleration) => !isInjectedToleration(toleration));
+  return edit(result, ['spec', 'tolerations'], withoutInjected);
 }
 
 /** Matches the tolerations that the DefaultTolerationSeconds admission plugin adds. */

@@ -3,21 +3,103 @@
  * place that decides who owns an object. The name alone proves nothing, since a staging application may use the same
  * names, so the decision rests on the object's field managers and owners. Pure.
  */
-
 import { groupOf, type KubeObject } from '../../api/object.ts';
-import { isOurs, scenarioOf } from '../../api/ownership.ts';
+import { isOurs, SOURCE_UID_ANNOTATION, scenarioOf } from '../../api/ownership.ts';
 import { isStandby } from '../../domain/data/standby/annotation.ts';
-import type { Adoption } from '../../domain/graph/gitops/adoption.ts';
+import { isRbac } from '../../domain/data/transforms/limits.ts';
+import { type Adoption, isInFence, mayAdopt } from '../../domain/graph/gitops/adoption.ts';
 import { describeTracker, hasSameTracker, trackerOf } from '../../domain/graph/gitops/tracking.ts';
 import { isSystemComponent } from '../../domain/graph/selection/cluster-components.ts';
 import { isCustom, kindOf } from '../../domain/objects/kinds.ts';
 import { WORKLOAD_KINDS } from '../../domain/objects/pod-template.ts';
+import { allows, type Grant, isTenant, TO_PATCH } from '../../domain/records/access/grant.ts';
+import { isInert } from '../../domain/records/journal/conflicts.ts';
 import type { FailureExplanation } from '../apply-outcome.ts';
-import type { RestoringScenario, ScenarioIdentity } from '../scenario.ts';
-import { type AdoptionContext, isOwnPvc, type Reuse, reuseOf } from './adoption-rules.ts';
+import type { RestoringScenario, ScenarioIdentity, ScenarioName } from '../scenario.ts';
 import { canonicalJson } from './digest.ts';
 import { controllersOf, isBare } from './field-managers.ts';
-import { checkShared, differenceOf, isNamespacePolicy, type SharedRequirements } from './shared-objects.ts';
+import {
+  checkShared,
+  contentDifferences,
+  differenceOf,
+  isNamespacePolicy,
+  type SharedRequirements,
+} from './shared-objects.ts';
+
+// The rules that let a restore use a namespaced object that would otherwise be a conflict.
+
+interface AdoptionContext {
+  /** Whether no other application runs in the namespace. */
+  readonly isPrepared?: boolean;
+  /** For a PVC: whether the StatefulSet or custom resource that created it is the application's own. */
+  readonly hasOwnCreator?: boolean;
+}
+
+/** `adopt` overwrites and labels the object, `accept` uses it unchanged. */
+type Reuse = 'adopt' | 'accept';
+
+/** @returns undefined if the object is a conflict */
+export function reuseOf(
+  captured: KubeObject,
+  existing: KubeObject,
+  adoption: Adoption | undefined,
+  context: AdoptionContext,
+): Reuse | undefined {
+  if (existing.kind === 'PersistentVolumeClaim')
+    return adoption?.replacesPvcs === true && isOwnPvc(captured, existing, adoption, context)
+      ? 'adopt'
+      : undefined;
+  if (scenarioOf(existing) !== undefined) return reuseOfShared(captured, existing, adoption);
+  if (adoption === undefined) return undefined;
+  if (mayAdopt(captured, existing, adoption)) return 'adopt';
+  if (contentDifferences(captured, existing).length > 0) return undefined;
+  if (isInFence(existing, adoption)) return 'adopt';
+  // An identical Service or workload may still belong to a staging copy that has its own data.
+  return isInert(existing) ? 'accept' : context.isPrepared === true ? 'adopt' : undefined;
+}
+
+/** Equal specs say nothing about the data, so they never make a PVC the application's own. */
+const isOwnPvc = (
+  captured: KubeObject,
+  existing: KubeObject,
+  adoption: Adoption,
+  { hasOwnCreator }: AdoptionContext,
+): boolean =>
+  scenarioOf(existing) === undefined &&
+  (mayAdopt(captured, existing, adoption) ||
+    (hasOwnCreator === true && (adoption.policy !== 'Identical' || isInFence(existing, adoption))));
+
+/** Another scenario has restored the object. It is shared if it is a copy of the same object. */
+function reuseOfShared(
+  captured: KubeObject,
+  existing: KubeObject,
+  adoption: Adoption | undefined,
+): Reuse | undefined {
+  const { uid } = captured.metadata;
+  const isSame =
+    (uid !== undefined && existing.metadata.annotations?.[SOURCE_UID_ANNOTATION] === uid) ||
+    // The original in a fenced region has the label of whichever scenario left first.
+    (existing.metadata.uid !== undefined &&
+      captured.metadata.annotations?.[SOURCE_UID_ANNOTATION] === existing.metadata.uid) ||
+    (isInert(existing) && contentDifferences(captured, existing).length === 0);
+  if (!isSame) return undefined;
+  // The other scenario's standby is inactive, and that scenario may remove it.
+  return adoption !== undefined && isStandby(existing) ? 'adopt' : 'accept';
+}
+
+/** Whether a policy or RBAC object in a tenant's namespace may be the administrator's, and so must not be replaced. */
+export const isImposed = (
+  captured: KubeObject,
+  existing: KubeObject,
+  scenario: ScenarioName,
+  grant: Grant | undefined,
+): boolean =>
+  isTenant(grant) &&
+  !allows(grant, TO_PATCH) &&
+  (isNamespacePolicy(existing) || isRbac(existing) || existing.kind.endsWith('Policy')) &&
+  !isOurs(existing, scenario) &&
+  !hasSameTracker(captured, existing) &&
+  contentDifferences(captured, existing).length > 0;
 
 export type Decision =
   | { readonly kind: 'create' }
@@ -115,12 +197,11 @@ function decideNamespaced(
     existing.kind === 'PersistentVolumeClaim' &&
     adoption !== undefined &&
     isOwnPvc(captured, existing, adoption, context);
-  return (
-    shared ?? {
-      kind: 'foreign',
-      owner: needsFence ? { kind: 'unfenced' } : foreignOwnerOf(captured, existing, context),
-    }
-  );
+  if (shared !== undefined) return shared;
+  return {
+    kind: 'foreign',
+    owner: needsFence ? { kind: 'unfenced' } : foreignOwnerOf(captured, existing, context),
+  };
 }
 
 const accepted = (existing: KubeObject, note: string | undefined): Decision =>

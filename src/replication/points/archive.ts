@@ -7,7 +7,7 @@ import { buffer, text } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip, createGzip } from 'node:zlib';
 import { extract, pack } from 'tar-stream';
-import { isFields, textAt } from '../../api/fields.ts';
+import { isFields, parseJson, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { objectKey, refOf } from '../../api/object.ts';
 import { PointDamagedError } from '../engine.ts';
@@ -134,13 +134,9 @@ export async function eachObject(
 }
 
 function parseObject(path: string, json: string): KubeObject {
-  let value: unknown;
-  try {
-    value = JSON.parse(json);
-  } catch {
-    // Omit the parser's message: it quotes the input, which may be a Secret.
-    throw new PointDamagedError(`${path} in the archive is not JSON`);
-  }
+  const value = parseJson(json);
+  // The parser's message is omitted: it quotes the input, which may be a Secret.
+  if (value === undefined) throw new PointDamagedError(`${path} in the archive is not JSON`);
   if (!isKubeObject(value)) throw new PointDamagedError(`${path} in the archive is not a Kubernetes object`);
   return compactObject(value);
 }

@@ -126,20 +126,17 @@ export function drTestPoint(
     image: drTest.guard?.keepsNames === true ? drTest.guard.image : undefined,
   });
   const objects = new Map<string, KubeObject | undefined>();
-  const object = (key: string): KubeObject | undefined => {
-    if (objects.has(key)) return objects.get(key);
+  const build = (key: string): KubeObject | undefined => {
     const found = moved.object(key);
     const result = found && isolated(found, allowed);
     const readdressed = result?.kind === 'isolated' ? names.apply(result.object) : undefined;
     const serviceAccount = (name: string) =>
       moved.object(`ServiceAccount/${found?.metadata.namespace}/${name}`);
-    const final =
-      readdressed && drTest.guard
-        ? guarded(readdressed, drTest.guard, serviceAccount, drTest.withoutIsolation)
-        : readdressed;
-    objects.set(key, final);
-    return final;
+    return readdressed && drTest.guard
+      ? guarded(readdressed, drTest.guard, serviceAccount, drTest.withoutIsolation)
+      : readdressed;
   };
+  const object = (key: string) => objects.getOrInsertComputed(key, build);
   const testNamespaces = new Map(
     [...namespacesOf(drTest)].map(([from, to]) => [
       to,
@@ -221,10 +218,8 @@ function withOwnRoles(point: OpenPoint, original: OpenPoint): OpenPoint {
 function withoutShared(manifest: PointManifest): PointManifest {
   const { volumes } = manifest;
   if (volumes === undefined) return manifest;
-  const own = (volume: PointVolume): PointVolume => {
-    const { volume: _had, ...rest } = volume;
-    return isCopied(rest) ? rest : { ...rest, strategy: 'Exclude', onPurpose: true };
-  };
+  const own = ({ volume: _had, ...rest }: PointVolume): PointVolume =>
+    isCopied(rest) ? rest : { ...rest, strategy: 'Exclude', onPurpose: true };
   return { ...manifest, volumes: volumes.map(own) };
 }
 
@@ -233,10 +228,7 @@ export function drTestTransforms(
   drTest: Pick<DrTest, 'id' | 'namespaces'>,
   transforms: readonly TransformSpec[],
 ): readonly TransformSpec[] {
-  const others = transforms.map((transform): TransformSpec => {
-    const { namespaces: _renamed, ...rest } = transform;
-    return rest;
-  });
+  const others = transforms.map(({ namespaces: _renamed, ...rest }): TransformSpec => rest);
   const pairs = [...namespacesOf(drTest)].map(([from, to]) => ({ from, to }));
   return pairs.length === 0 ? others : [...others, { name: 'antipode-drill', namespaces: pairs }];
 }

@@ -6,6 +6,7 @@
 import type { ObjectRef } from '../../api/object.ts';
 import { boundedName, prefixBeforeHash } from '../../api/ownership.ts';
 import type { PointManifest } from '../../domain/objects/point-format/point.ts';
+import { qualifiedResource } from '../../system/kube/resource-types.ts';
 import type { ScenarioIdentity, ScenarioName } from '../scenario.ts';
 import { RECORDS, type RecordKind, recordKey } from './records.ts';
 
@@ -97,7 +98,7 @@ export function archivePaths(
   ref: ObjectRef,
   type: { readonly resource: string; readonly version: string },
 ): { readonly path: string; readonly preferred: string } {
-  const kind = ref.group === '' ? type.resource : `${type.resource}.${ref.group}`;
+  const kind = qualifiedResource({ ...type, group: ref.group });
   const scope = ref.namespace === undefined ? 'cluster' : `namespaces/${ref.namespace}`;
   return {
     path: `resources/${kind}/${scope}/${ref.name}.json`,
@@ -109,3 +110,6 @@ export function archivePaths(
 export function isMainPath(path: string): boolean {
   return /^resources\/[^/]+\/(cluster|namespaces\/[^/]+)\/[^/]+\.json$/.test(path);
 }
+
+/** Returns the store key of a backup's log. */
+export const logKey = (name: string): string => extraKey(name, 'logs.gz');

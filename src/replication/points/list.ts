@@ -1,15 +1,18 @@
 /**
- * Lists a scenario's recovery points in a store. Only summaries are cached, because a manifest lists every object and
+ * Lists a scenario's recovery points and their holds. Only summaries are cached, because a manifest lists every object and
  * there can be hundreds of manifests. Published manifests never change, so each is read once per process. The
  * existence of the archive is checked every time, because other tools may use the bucket.
  */
 
+import { definedFields } from '../../api/fields.ts';
 import { pointData } from '../../domain/data/points/point-data.ts';
 import { newestFirst } from '../../domain/data/points/point-order.ts';
 import { traitsOf } from '../../domain/data/volumes/methods.ts';
 import { isCopied } from '../../domain/data/volumes/storage.ts';
 import type { Keyring } from '../../domain/objects/point-format/recovery-key.ts';
+import { orError } from '../../system/runtime/deadline.ts';
 import type { Log } from '../../system/runtime/log.ts';
+import { inParallel } from '../../system/runtime/parallel.ts';
 import { type Store, StoreError } from '../../system/store/store.ts';
 import type { PublishedPoint } from '../engine.ts';
 import type { PointSummary } from '../kept-points.ts';
@@ -19,12 +22,16 @@ import {
   BACKUPS,
   ENCRYPTED_ARCHIVES,
   encryptedArchiveKey,
+  HOLDS,
+  holdKey,
   MANIFESTS,
   manifestKey,
   nameOfKey,
   nameStem,
 } from './layout.ts';
 import { readManifest, wrongKeyError } from './manifest-file.ts';
+import { readRecord, writeRecord } from './record-file.ts';
+import { RECORDS } from './records.ts';
 
 export interface PointListing {
   /** The intact points, newest first. */
@@ -70,34 +77,22 @@ export async function listPoints(
   keys?: readonly string[],
 ): Promise<PointListing> {
   const { store, manifests: cache, log } = deps;
-  const published = await publishedPoints(
-    deps,
-    scenario,
-    keys ?? (await manifestKeys(store, scenario, signal)),
-    signal,
-  );
+  const all = keys ?? (await manifestKeys(store, scenario, signal));
+  const published = await publishedPoints(deps, scenario, all, signal);
   const files = new Set<string>();
   const hasArchive = ({ name }: PointSummary): boolean =>
     files.has(archiveKey(name)) || files.has(encryptedArchiveKey(name));
   for (const folder of [...(cache.keyring ? [ENCRYPTED_ARCHIVES] : []), BACKUPS])
     if (!published.every(hasArchive))
       for (const key of await store.list(folder + nameStem(scenario), signal)) files.add(key);
-  const points: PointSummary[] = [];
-  const damaged: PointSummary[] = [];
-  for (const summary of published) {
-    if (hasArchive(summary)) {
-      points.push(summary);
-      continue;
-    }
-    damaged.push(summary);
-    warnOnce(cache, manifestKey(summary.name), () =>
+  const damaged = published.filter((summary) => !hasArchive(summary));
+  for (const { name } of damaged)
+    if (isFirstWarning(cache, manifestKey(name)))
       log.warn(
-        { point: summary.name, store: store.location },
+        { point: name, store: store.location },
         'the archive of a recovery point is missing: something else is deleting files from the store',
-      ),
-    );
-  }
-  return { points: newestFirst(points), damaged };
+      );
+  return { points: newestFirst(published.filter(hasArchive)), damaged };
 }
 
 /** They include the keys of other scenarios whose point names start alike. @throws StoreError */
@@ -123,12 +118,10 @@ export async function publishedPoints(
     // The result is undefined if the point was pruned since it was listed.
     const file = cache.summaries.has(key) ? undefined : await readManifest(store, name, signal);
     cache.listed.getOrInsert(prefix, new Set()).add(key);
-    if (file?.kind === 'damaged')
-      warnOnce(cache, key, () =>
-        log.warn(
-          { key, store: store.location, problem: file.problem },
-          'the manifest of a recovery point is damaged',
-        ),
+    if (file?.kind === 'damaged' && isFirstWarning(cache, key))
+      log.warn(
+        { key, store: store.location, problem: file.problem },
+        'the manifest of a recovery point is damaged',
       );
     if (file?.kind === 'other-key' && isSameName(file.scenario, scenario)) locked.push({ ...file, name });
     if (file?.kind === 'valid' || file?.kind === 'unsigned') cache.summaries.set(key, summaryOf(file.point));
@@ -165,7 +158,7 @@ export function summaryOf({ manifest, digest }: PublishedPoint): PointSummary {
   const fileBytes = copied.reduce((sum, { restic }) => sum + (restic?.bytes ?? 0), 0);
   return {
     name,
-    ...(sequence === undefined ? {} : { sequence }),
+    ...definedFields({ sequence, objective, lastWith }),
     capturedAt,
     objects: manifest.objects.length,
     bytes: manifest.archive.bytes,
@@ -173,8 +166,6 @@ export function summaryOf({ manifest, digest }: PublishedPoint): PointSummary {
     scenario,
     sourceRegion,
     ...pointData(manifest),
-    ...(objective === undefined ? {} : { objective }),
-    ...(lastWith === undefined ? {} : { lastWith }),
     ...(carriedFrom.length > 0 && { carriedFrom }),
     ...(isDataInStore && { isDataInStore }),
     ...(pvcs.length > 0 && { pvcs }),
@@ -182,10 +173,10 @@ export function summaryOf({ manifest, digest }: PublishedPoint): PointSummary {
   };
 }
 
-function warnOnce({ warned }: ManifestCache, key: string, warn: () => void): void {
-  if (warned.has(key)) return;
+function isFirstWarning({ warned }: ManifestCache, key: string): boolean {
+  const isFirst = !warned.has(key);
   warned.add(key);
-  warn();
+  return isFirst;
 }
 
 /** Evicts manifests that no longer exist. */
@@ -195,3 +186,59 @@ function forget({ summaries, warned, listed }: ManifestCache, prefix: string, ke
     if (!present.has(key)) for (const cache of [summaries, warned, known]) cache.delete(key);
   if (known.size === 0) listed.delete(prefix);
 }
+
+/**
+ * Turns a store error for one recovery point into a message, so that work on the other points continues.
+ * @returns the store's error message; undefined on success. @throws any other error, and any error after an abort
+ */
+export async function storeProblem(
+  name: string,
+  work: Promise<void>,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const error = await orError(work, StoreError, signal);
+  return error instanceof StoreError ? `recovery point ${name}: ${error.message}` : undefined;
+}
+
+// Holds, which exempt recovery points from retention. Each hold is a file in the store that contains the reason, so
+// every operator that prunes the store sees it, even after the objective cluster has been lost.
+
+/** @param reason undefined releases the hold. @throws StoreError */
+export async function holdPoint(
+  store: Store,
+  name: string,
+  reason: string | undefined,
+  signal: AbortSignal,
+): Promise<void> {
+  if (reason === undefined) await store.remove(holdKey(name), signal);
+  else await writeRecord(store, RECORDS.hold, holdKey(name), { reason }, signal);
+}
+
+/** Lists the points like {@link listPoints}, and adds their hold reasons. @throws StoreError */
+export async function surveyWithHolds(
+  deps: ListingDeps,
+  scenario: ScenarioIdentity,
+  signal: AbortSignal,
+): Promise<PointListing> {
+  const found = await listPoints(deps, scenario, signal);
+  const names = new Set((await deps.store.list(`${HOLDS}${nameStem(scenario)}`, signal)).map(nameOfKey));
+  return withHolds(found, (name) => names.has(name), deps.store, signal);
+}
+
+/** @param mayBeHeld selects the points whose hold is read. @throws StoreError */
+export async function withHolds(
+  found: PointListing,
+  mayBeHeld: (name: string) => boolean,
+  store: Store,
+  signal: AbortSignal,
+): Promise<PointListing> {
+  const points = await inParallel(found.points, 16, async (point) => {
+    const held = mayBeHeld(point.name) ? await holdReason(store, point.name, signal) : undefined;
+    return held === undefined ? point : { ...point, held };
+  });
+  return { ...found, points };
+}
+
+/** @returns undefined if the point is not held. @throws StoreError */
+export const holdReason = async (store: Store, name: string, signal: AbortSignal) =>
+  (await readRecord(store, RECORDS.hold, holdKey(name), signal))?.reason;

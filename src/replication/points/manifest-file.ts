@@ -13,6 +13,7 @@ import {
   type Keyring,
   type RecoveryKey,
 } from '../../domain/objects/point-format/recovery-key.ts';
+import { orError } from '../../system/runtime/deadline.ts';
 import { envelopeOf, isSignedBy, signedEnvelope } from '../../system/signing/envelope.ts';
 import { DecryptionError, decrypt, encrypt } from '../../system/store/age.ts';
 import { type Store, StoreError } from '../../system/store/store.ts';
@@ -105,11 +106,8 @@ export async function parseManifestFile(
   if (key === undefined) return { kind: 'other-key', key: id, ...claimed };
   if (!isSignedBy(envelope, createPublicKey(signingKeyOf(key).key)))
     return { kind: 'damaged', problem: 'its signature is invalid, so it was modified in the store' };
-  const plain = await decrypt(envelope.payload, [key]).catch((error: unknown) => {
-    if (error instanceof DecryptionError) return undefined;
-    throw error;
-  });
-  const point = plain && pointIn(name, plain, parseJson(plain));
+  const plain = await orError(decrypt(envelope.payload, [key]), DecryptionError);
+  const point = plain instanceof DecryptionError ? undefined : pointIn(name, plain, parseJson(plain));
   if (point === undefined)
     return { kind: 'damaged', problem: "its manifest is signed, but is not this point's" };
   const archive = { ...point.manifest.archive, ...(isSealed && { encrypted: true as const }) };

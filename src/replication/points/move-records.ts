@@ -3,16 +3,16 @@
  * one that `antipode recover` writes, so writers do not overwrite each other. With a recovery key, they are signed.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { type MoveRecord } from '../../api/move-record.ts';
-import { type Store } from '../../system/store/store.ts';
-import type { ScenarioIdentity, ScenarioName } from '../scenario.ts';
+import type { MoveRecord } from '../../api/move-record.ts';
+import type { Store } from '../../system/store/store.ts';
+import { isSameName, type ScenarioIdentity, type ScenarioName } from '../scenario.ts';
 import { recordPrefix } from './layout.ts';
 import { ensureRecord, listRecords, readRecord, writeRecord } from './record-file.ts';
 import { RECORDS } from './records.ts';
 
 export type RecordWriter = 'operator' | 'recover';
 
-const keyOf = (scenario: ScenarioIdentity, writer: RecordWriter): string =>
+const moveKey = (scenario: ScenarioIdentity, writer: RecordWriter): string =>
   `${recordPrefix(RECORDS.move, scenario)}${scenario.uid}-${writer}.json`;
 
 export interface StoredMoves {
@@ -31,7 +31,9 @@ export async function listMoveRecords(
   const records = new Map<string, MoveRecord>();
   const unusable = new Map<string, MoveRecord | undefined>();
   for (const file of await listRecords(store, RECORDS.move, recordPrefix(RECORDS.move, scenario), signal)) {
-    if (file.state === 'valid' && isOf(file.value, scenario)) records.set(file.key, file.value);
+    // A signature does not cover the key, so a file may have been copied from another scenario's folder.
+    if (file.state === 'valid' && isSameName(file.value.scenario, scenario))
+      records.set(file.key, file.value);
     else unusable.set(file.key, file.state === 'valid' ? undefined : file.claimed);
   }
   return { records, unusable };
@@ -44,8 +46,8 @@ export async function readMoveRecord(
   writer: RecordWriter,
   signal: AbortSignal,
 ): Promise<MoveRecord | undefined> {
-  const record = await readRecord(store, RECORDS.move, keyOf(scenario, writer), signal);
-  return record !== undefined && isOf(record, scenario) ? record : undefined;
+  const record = await readRecord(store, RECORDS.move, moveKey(scenario, writer), signal);
+  return record !== undefined && isSameName(record.scenario, scenario) ? record : undefined;
 }
 
 /** Also replaces a file that is damaged or signed with an earlier key. @throws StoreError, KubeError */
@@ -54,7 +56,7 @@ export const writeMoveRecord = (
   record: MoveRecord,
   writer: RecordWriter,
   signal: AbortSignal,
-): Promise<void> => ensureRecord(store, RECORDS.move, keyOf(record.scenario, writer), record, signal);
+): Promise<void> => ensureRecord(store, RECORDS.move, moveKey(record.scenario, writer), record, signal);
 
 /**
  * Rewrites the unusable files that were readable before, which also signs them when the first key is installed.
@@ -72,7 +74,3 @@ export async function repairMoveRecords(
       await writeRecord(store, RECORDS.move, key, record, signal);
   }
 }
-
-/** A signature does not cover the key, so a file may have been copied from another scenario's folder. */
-const isOf = ({ scenario }: MoveRecord, { namespace, name }: ScenarioName): boolean =>
-  scenario.namespace === namespace && scenario.name === name;

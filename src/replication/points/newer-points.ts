@@ -6,17 +6,15 @@ import type { PointStatus } from '../../api/v1alpha1/dr-scenario-points.ts';
 import { type Clock, formatDuration, minutes } from '../../domain/base/time.ts';
 import { newestFirst } from '../../domain/data/points/point-order.ts';
 import { oldestDataOf } from '../../domain/data/volumes/carry-forward.ts';
-import { DeadlineExceededError, withinDeadline } from '../../system/runtime/deadline.ts';
+import { MAX_PARALLEL_REQUESTS } from '../../system/kube/requests.ts';
+import { DeadlineExceededError, orError, withinDeadline } from '../../system/runtime/deadline.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';
 import { exists, type Store, StoreError } from '../../system/store/store.ts';
 import type { NewerPoints, NewerPointsQuery } from '../kept-points.ts';
-import { withConfirmation } from './confirmation.ts';
-import { MANIFESTS, manifestKey, nameOfKey, nameStem, storedArchiveKey } from './layout.ts';
-import { type ManifestCache, summaryOf } from './list.ts';
+import { manifestKey, nameOfKey, storedArchiveKey } from './layout.ts';
+import { type ListingDeps, manifestKeys, summaryOf } from './list.ts';
 import { readManifest, wrongKeyError } from './manifest-file.ts';
-import { isOwn, type Owner, readMarker } from './ownership-marker.ts';
-
-const CONCURRENCY = 8;
+import { isOwn, type Owner, readMarker, withConfirmation } from './ownership-marker.ts';
 
 /** @returns undefined if the scenario lists no point of its own in its current store, so that none can be newer */
 export function newerThan(
@@ -32,28 +30,25 @@ export function newerThan(
 export async function findNewerPoints(
   owner: Owner,
   query: NewerPointsQuery,
-  {
-    store,
-    manifests,
-    clock,
-  }: { readonly store: Store; readonly manifests: ManifestCache; readonly clock: Clock },
+  { store, manifests, clock }: ListingDeps & { readonly clock: Clock },
   signal: AbortSignal,
 ): Promise<NewerPoints> {
   const { timeout = minutes(1) } = query;
-  const list = (bounded: AbortSignal) => store.list(`${MANIFESTS}${nameStem(owner)}`, bounded);
-  const keys = await withinDeadline(clock, timeout, signal, list).catch((error: unknown) => {
-    if (!(error instanceof DeadlineExceededError) || signal.aborted) throw error;
+  const listing = withinDeadline(clock, timeout, signal, (bounded) => manifestKeys(store, owner, bounded));
+  const keys = await orError(listing, DeadlineExceededError, signal);
+  if (keys instanceof DeadlineExceededError)
     throw new StoreError(
       'StoreUnavailable',
       `${store.location} could not be listed within ${formatDuration(timeout)}`,
     );
-  });
   const mayBeNewer = (name: string): boolean => {
     const known = manifests.summaries.get(manifestKey(name));
     return known === undefined || (isOwn(known, owner) && (known.sequence ?? 0) > query.after);
   };
   const names = keys.map(nameOfKey).filter((name) => !query.listed.includes(name) && mayBeNewer(name));
-  const found = await inParallel(names, CONCURRENCY, (name) => examine(name, owner, query, store, signal));
+  const found = await inParallel(names, MAX_PARALLEL_REQUESTS, (name) =>
+    examine(name, owner, query, store, signal),
+  );
   const points = newestFirst(found.flatMap((result) => result.points));
   // Only the time in its name dates a point that cannot be decrypted. Older ones may belong to a retired key.
   const readable = [...query.listed, ...points.map(({ name }) => name)];

@@ -6,7 +6,7 @@ import { recordPrefix } from './layout.ts';
 import { ensureRecord, readRecord } from './record-file.ts';
 import { RECORDS } from './records.ts';
 
-const keyOf = (scenario: ScenarioName): string => `${recordPrefix(RECORDS.owner, scenario)}state.json`;
+const ownerKey = (scenario: ScenarioName): string => `${recordPrefix(RECORDS.owner, scenario)}state.json`;
 
 /** A file that was copied from another scenario counts as unreadable. @throws StoreError, KubeError */
 export async function readOwnerRecord(
@@ -14,7 +14,7 @@ export async function readOwnerRecord(
   scenario: ScenarioName,
   signal: AbortSignal,
 ): Promise<OwnerRecord | 'unreadable' | undefined> {
-  const record = await readRecord(store, RECORDS.owner, keyOf(scenario), signal);
+  const record = await readRecord(store, RECORDS.owner, ownerKey(scenario), signal);
   return typeof record !== 'object' || isSameName(record.scenario, scenario) ? record : 'unreadable';
 }
 
@@ -28,11 +28,6 @@ export async function recordOwnership(
   const stored = await readOwnerRecord(store, scenario, signal);
   if ((stored ?? state.ownership ?? state.deletedAt) === undefined) return;
   const kept = state.deletedAt !== undefined && typeof stored === 'object' ? stored : {};
-  await ensureRecord(
-    store,
-    RECORDS.owner,
-    keyOf(scenario),
-    { version: 1, scenario, ...state, ...kept },
-    signal,
-  );
+  const record = { version: 1, scenario, ...state, ...kept } as const;
+  await ensureRecord(store, RECORDS.owner, ownerKey(scenario), record, signal);
 }

@@ -1,13 +1,14 @@
 /**
  * Tracks who owns each recovery point in a store. Several operators may share a bucket and use the same scenario name.
  * An ownership marker (stored under `claims/`) is written before any other file of a point, and only the owner may
- * remove the point.
+ * remove the point. The owner also records here when it has verified or confirmed the point.
  */
-
 import type { z } from 'zod';
+import { type Instant, toRfc3339 } from '../../domain/base/time.ts';
+import { orError } from '../../system/runtime/deadline.ts';
 import { type Store, StoreError } from '../../system/store/store.ts';
 import { isSameName, type ScenarioIdentity } from '../scenario.ts';
-import { manifestKey, ownershipMarkerKey } from './layout.ts';
+import { confirmationKey, manifestKey, ownershipMarkerKey } from './layout.ts';
 import { jsonFile, parseJson, readRecord, writeRecord } from './record-file.ts';
 import { ownership, RECORDS, type verification } from './records.ts';
 
@@ -76,14 +77,14 @@ export async function recordVerification(
   signal: AbortSignal,
 ): Promise<void> {
   const before = await readMarker(store, name, signal);
-  if (before !== undefined)
-    await writeRecord(
-      store,
-      RECORDS.ownershipMarker,
-      ownershipMarkerKey(name),
-      { ...before, verified },
-      signal,
-    );
+  if (before === undefined) return;
+  await writeRecord(
+    store,
+    RECORDS.ownershipMarker,
+    ownershipMarkerKey(name),
+    { ...before, verified },
+    signal,
+  );
 }
 
 /** @returns undefined if the marker is missing or damaged. @throws StoreError */
@@ -101,4 +102,31 @@ export async function mayRemove(
     (await store.get(manifestKey(name), signal)) ?? (await store.get(ownershipMarkerKey(name), signal));
   const writer = body && ownership.safeParse(parseJson(body)).data;
   return body === undefined || (writer !== undefined && isOwn(writer, owner));
+}
+
+// Records in the store that a point still matched the source, for a recovery without the scenario's status.
+
+interface Point {
+  readonly name: string;
+  readonly digest: string;
+}
+
+/** @throws StoreError */
+export const recordConfirmation = (store: Store, { name, digest }: Point, at: Instant, signal: AbortSignal) =>
+  writeRecord(store, RECORDS.confirmation, confirmationKey(name), { digest, at: toRfc3339(at) }, signal);
+
+/** Adds the time of the point's last confirmation, if it can be read. Without it the loss is only overstated. */
+export async function withConfirmation<Known extends Point>(
+  point: Known,
+  store: Store,
+  signal: AbortSignal,
+): Promise<Known & { readonly confirmedAt?: string }> {
+  const record = await orError(
+    readRecord(store, RECORDS.confirmation, confirmationKey(point.name), signal),
+    StoreError,
+    signal,
+  );
+  return !(record instanceof StoreError) && record?.digest === point.digest
+    ? { ...point, confirmedAt: record.at }
+    : point;
 }

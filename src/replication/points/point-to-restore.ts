@@ -4,14 +4,21 @@
  *
  *   stored ─► running templates, VM identity, CRDs first ─► access rules ─► exclusions ─► transforms ─► a DR test's isolation
  */
+
+import { fieldsAt } from '../../api/fields.ts';
+import type { KubeObject } from '../../api/object.ts';
 import type { TransformSpec } from '../../api/v1alpha1/dr-scenario-transforms.ts';
+import type { RunningTemplate } from '../../domain/data/readiness-baseline/running-template.ts';
 import type { RestoreExclusions } from '../../domain/executions/exclusions.ts';
 import { crdEdges } from '../../domain/graph/infer/access.ts';
+import { withInstanceState } from '../../domain/graph/kubevirt/instance-state.ts';
 import { needsOf, stronglyConnectedComponents } from '../../domain/graph/ordering/topology.ts';
 import { buildInventory } from '../../domain/objects/inventory.ts';
+import { siblingKey, VM, VMI } from '../../domain/objects/kubevirt/kinds.ts';
+import { RESERVED_LABELS } from '../../domain/objects/kubevirt/labels.ts';
 import type { OpenPoint, TransformedPoint } from '../engine.ts';
+import { withoutKeys } from '../objects/editing.ts';
 import { type DrTestPointOptions, drTestPoint } from './dr-test-point.ts';
-import { withRunningTemplates } from './running-templates.ts';
 import { chosenPoint, wantedPoint } from './wanted-point.ts';
 
 /** @throws InvalidTransformsError */
@@ -56,3 +63,50 @@ function withCrdsFirst(point: OpenPoint): OpenPoint {
   const ordered = partsOf(all).flatMap(([id = '']) => byId.get(id) ?? []);
   return { ...point, manifest: { ...point.manifest, units: ordered, edges: all } };
 }
+
+/**
+ * A view of a recovery point in which workloads use the Pod template that was actually running in the source. It
+ * applies where the captured spec would start a different template or, if paused, none. The stored point is unchanged.
+ * Also gives VMs the identity of the instance that was running.
+ */
+export function withRunningTemplates(stored: OpenPoint): OpenPoint {
+  const point = withInstanceStates(stored);
+  const started = new Map(
+    point.manifest.objects.flatMap(({ key, ran, restart }) => {
+      const object = (ran ?? restart) && point.object(key);
+      if (object === undefined) return [];
+      const resumed = { ...object, spec: { ...fieldsAt(object, 'spec'), ...restart } };
+      return [[key, ran === undefined ? resumed : running(resumed, ran)] as const];
+    }),
+  );
+  return started.size === 0 ? point : { ...point, object: (key) => started.get(key) ?? point.object(key) };
+}
+
+function running(object: KubeObject, { template, replicas }: RunningTemplate): KubeObject {
+  const { paused: _, ...spec } = fieldsAt(object, 'spec') ?? {};
+  const started = { ...spec, template, ...(replicas === undefined ? {} : { replicas }) };
+  return { ...object, spec: started };
+}
+
+/**
+ * A view of a recovery point in which each VM has the identity and run state of its instance in the source.
+ */
+function withInstanceStates(point: OpenPoint): OpenPoint {
+  const pinned = new Map(
+    point.manifest.objects.flatMap(({ key, instance = {} }) => {
+      const bare = key.startsWith(`${VMI}/`) ? point.object(key) : undefined;
+      if (bare !== undefined) return [[key, withoutReservedLabels(bare)] as const];
+      const vm = key.startsWith(`${VM}/`) ? point.object(key) : undefined;
+      if (vm === undefined) return [];
+      const isRestored = ({ name }: { readonly name: string }) =>
+        point.object(siblingKey(vm, 'ControllerRevision.apps', name)) !== undefined;
+      return [[key, withInstanceState(vm, instance, isRestored)] as const];
+    }),
+  );
+  return pinned.size === 0 ? point : { ...point, object: (key) => pinned.get(key) ?? point.object(key) };
+}
+
+const withoutReservedLabels = (instance: KubeObject): KubeObject => ({
+  ...instance,
+  metadata: { ...instance.metadata, labels: withoutKeys(instance.metadata.labels, RESERVED_LABELS) ?? {} },
+});

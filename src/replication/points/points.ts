@@ -1,23 +1,32 @@
 /** Opens recovery points with every digest checked, and removes points that were never published. */
-
 import { createHash } from 'node:crypto';
 import { type KubeObject, objectKey } from '../../api/object.ts';
-import { elapsed, fromRfc3339, type Instant, type Millis, minutes } from '../../domain/base/time.ts';
+import {
+  between,
+  type Clock,
+  elapsed,
+  fromRfc3339,
+  type Instant,
+  type Millis,
+  millis,
+  minutes,
+} from '../../domain/base/time.ts';
 import { mayDelete } from '../../domain/executions/deletion/may-delete.ts';
 import { markSpared } from '../../domain/executions/fencing/spared-objects.ts';
 import type { PointManifest, PointVolume } from '../../domain/objects/point-format/point.ts';
+import { sizeOf } from '../../system/memory/object-size.ts';
+import type { Memory } from '../../system/memory/size-limits.ts';
 import { DecryptionError, decryptChunks } from '../../system/store/age.ts';
-import type { Store } from '../../system/store/store.ts';
-import { type OpenPoint, PointDamagedError, type PublishedPoint } from '../engine.ts';
+import { type Store, StoreError } from '../../system/store/store.ts';
+import { type ArchiveRead, type OpenPoint, PointDamagedError, type PublishedPoint } from '../engine.ts';
 import { objectDigest } from '../objects/digest.ts';
 import type { ScenarioIdentity } from '../scenario.ts';
 import { eachObject } from './archive.ts';
-import { MANIFESTS, nameOfKey, nameStem, OWNERSHIP_MARKERS, storedArchiveKey } from './layout.ts';
-import { type ListingDeps, listPoints } from './list.ts';
+import { nameOfKey, nameStem, OWNERSHIP_MARKERS, storedArchiveKey } from './layout.ts';
+import { type ListingDeps, listPoints, manifestKeys, storeProblem } from './list.ts';
 import { decryptManifest } from './manifest-file.ts';
 import { isOwn, type Owner, readMarker } from './ownership-marker.ts';
 import { erasePoint } from './publish.ts';
-import { storeProblem } from './store-problem.ts';
 
 /** An unpublished point younger than this may still be in progress. It far exceeds the duration of any capture. */
 export const HALF_WRITTEN_AGE: Millis = minutes(60);
@@ -203,11 +212,8 @@ async function* storedParts(
   signal: AbortSignal,
 ): AsyncGenerator<Uint8Array> {
   for (let offset = 0; ; offset += ARCHIVE_PART_BYTES) {
-    const part = await store.getRange(
-      storedArchiveKey(manifest),
-      { offset, length: ARCHIVE_PART_BYTES },
-      signal,
-    );
+    const range = { offset, length: ARCHIVE_PART_BYTES };
+    const part = await store.getRange(storedArchiveKey(manifest), range, signal);
     if (part === undefined) throw damagedPointError(store, manifest.name, 'its archive is missing');
     yield part;
     if (part.byteLength !== ARCHIVE_PART_BYTES) return;
@@ -256,7 +262,7 @@ export async function collectHalfWritten(
 ): Promise<Collected> {
   const stem = nameStem(owner);
   const withMarker = (await store.list(`${OWNERSHIP_MARKERS}${stem}`, signal)).map(nameOfKey);
-  const published = new Set((await store.list(`${MANIFESTS}${stem}`, signal)).map(nameOfKey));
+  const published = new Set((await manifestKeys(store, owner, signal)).map(nameOfKey));
   const removed: string[] = [];
   const problems: string[] = [];
   for (const name of withMarker) {
@@ -267,11 +273,56 @@ export async function collectHalfWritten(
     if (startedAt === undefined || elapsed(startedAt, now) <= HALF_WRITTEN_AGE) continue;
     const problem = await storeProblem(
       name,
-      () => erasePoint(store, mayDelete(name, { kind: 'Scratch' }), signal),
+      erasePoint(store, mayDelete(name, { kind: 'Scratch' }), signal),
       signal,
     );
     if (problem === undefined) removed.push(name);
     else problems.push(problem);
   }
   return { removed, problems };
+}
+
+/**
+ * Opens a recovery point and measures the download of its archive, which is nearly all of its size.
+ * Times only the download, not unpacking or checking. @throws PointDamagedError, StoreError
+ */
+export async function openTimed(
+  store: Store,
+  name: string,
+  clock: Pick<Clock, 'now' | 'tick'>,
+  signal: AbortSignal,
+  retain?: (object: KubeObject) => KubeObject,
+): Promise<OpenPoint> {
+  let read: ArchiveRead | undefined;
+  // Only the archive is read in ranges.
+  const getRange: Store['getRange'] = async (key, range, until) => {
+    const begunAt = clock.tick();
+    const part = await store.getRange(key, range, until);
+    const took = millis((read?.took ?? 0) + between(begunAt, clock.tick()));
+    const bytes = (read?.bytes ?? 0) + (part?.byteLength ?? 0);
+    read = { from: store.location, bytes, took, at: clock.now() };
+    return part;
+  };
+  const point = await openPoint({ ...store, getRange }, name, signal, undefined, retain);
+  return { ...point, read };
+}
+
+/**
+ * Decides how the objects of an opened point are held in memory.
+ * Returns a function that offloads the objects of one point. The size limits do not apply, because a stored point must
+ * stay restorable. Only a point that cannot be offloaded and would exhaust the heap fails, with a StoreError.
+ */
+export function retainer(memory: Memory, point: string): (object: KubeObject) => KubeObject {
+  let inMemory = 0;
+  return (object) => {
+    const retained = memory.offload(object);
+    inMemory += sizeOf(retained).inMemory;
+    const problem = memory.problem();
+    if (problem !== undefined && inMemory > memory.limits.scenario.inMemory)
+      throw new StoreError(
+        'StoreUnavailable',
+        `recovery point ${point} is too large to open in memory, and ${problem}: fix the operator's scratch volume, or raise its resources.limits.memory`,
+      );
+    return retained;
+  };
 }

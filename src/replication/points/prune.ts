@@ -8,6 +8,8 @@
  * from the status, and the next prune deletes it.
  */
 
+import { POINTS_GONE_ANNOTATION } from '../../api/ownership.ts';
+import { firstFew } from '../../domain/base/first-few.ts';
 import { fromRfc3339, type Instant, instant } from '../../domain/base/time.ts';
 import {
   describeDropped,
@@ -17,17 +19,20 @@ import {
 } from '../../domain/data/points/retention.ts';
 import { mayDelete, type Permit } from '../../domain/executions/deletion/may-delete.ts';
 import type { Log } from '../../system/runtime/log.ts';
+import type { Store } from '../../system/store/store.ts';
 import type {
   KeptPoint,
+  ListedPoint,
   MissingPoints,
   PointSummary,
   PointUse,
   Pruned,
   PruneRequest,
 } from '../kept-points.ts';
-import type { PointListing } from './list.ts';
+import type { ScenarioIdentity } from '../scenario.ts';
+import { nameOfKey, nameStem, OWNERSHIP_MARKERS } from './layout.ts';
+import { type PointListing, storeProblem } from './list.ts';
 import { isOwn, type Owner } from './ownership-marker.ts';
-import { storeProblem } from './store-problem.ts';
 
 export interface PruneDeps {
   readonly log: Log;
@@ -59,12 +64,12 @@ export function holdMatters(
   request: PruneRequest,
   now: Instant,
 ): (name: string) => boolean {
-  const own = points
-    .filter((point) => isOwn(point, owner))
-    .map((point) => retentionCandidate(point, request));
-  const { dropped } = retained(own, request.policy, new Map(), now);
+  const { dropped } = retained(candidatesOf(points, owner, request), request.policy, new Map(), now);
   return (name) => request.withObject?.has(name) !== true || dropped.some((point) => point.name === name);
 }
+
+const candidatesOf = (points: readonly PointSummary[], owner: Owner, request: PruneRequest) =>
+  points.filter((point) => isOwn(point, owner)).map((point) => retentionCandidate(point, request));
 
 /** Flags the points that belong to another owner as foreign. */
 export const flagForeignPoints = (points: readonly PointSummary[], owner: Owner): readonly KeptPoint[] =>
@@ -80,11 +85,8 @@ async function droppedOf(
 ): Promise<ReadonlyMap<string, string>> {
   const held = new Set(missing?.points);
   const lost = damaged.filter((point) => isOwn(point, owner) && !held.has(point.name));
-  const own = points
-    .filter((point) => isOwn(point, owner))
-    .map((point) => retentionCandidate(point, request));
-  const noUsers: ReadonlyMap<string, string> = new Map();
-  if (lost.length + retained(own, request.policy, noUsers, now).dropped.length === 0) return new Map();
+  const own = candidatesOf(points, owner, request);
+  if (lost.length + retained(own, request.policy, new Map(), now).dropped.length === 0) return new Map();
   const use = await request.use(signal);
   if (use.undecided !== undefined) return new Map();
   const withHolds = own.map((point) => ({
@@ -92,12 +94,15 @@ async function droppedOf(
     held: holdOf(point, use),
     isLastProven: point.name === use.proven,
   }));
-  const { kept, dropped } = retained(
-    withHolds,
-    request.policy,
-    new Map([...unseen(own, request), ...withJustVerified(use.inUse, request)]),
-    now,
-  );
+  // After a restore of the objective cluster, the store has newer points. They are listed before retention applies.
+  const newest = Math.max(0, ...request.listed.map(({ sequence = 0 }) => sequence));
+  const unseen = own.filter(({ sequence = 0 }) => newest > 0 && sequence > newest);
+  const users = new Map(unseen.map(({ name }) => [name, 'the scenario, which has not listed it yet']));
+  // Without the point that was just verified, its capture would have been wasted.
+  if (request.justVerified !== undefined)
+    users.set(request.justVerified, 'the capture that has just verified it');
+  for (const [name, user] of use.inUse) users.set(name, user);
+  const { kept, dropped } = retained(withHolds, request.policy, users, now);
   log.debug(
     { kept: kept.map(({ name, because }) => [name, ...because.map(describeKept)]) },
     'points to keep',
@@ -127,7 +132,7 @@ async function removeUnused(
       need: use.inUse.get(name),
     });
     if (!verdict.isGranted) continue;
-    const problem = await storeProblem(name, () => remove(verdict), signal);
+    const problem = await storeProblem(name, remove(verdict), signal);
     if (problem !== undefined) {
       problems.push(problem);
       continue;
@@ -137,26 +142,6 @@ async function removeUnused(
   }
   return { removed, problems };
 }
-
-/** After a restore of the objective cluster, the store has newer points. They are listed before retention applies. */
-function unseen(
-  own: readonly RetainedPoint[],
-  { listed }: PruneRequest,
-): readonly (readonly [string, string])[] {
-  const newest = Math.max(0, ...listed.map(({ sequence = 0 }) => sequence));
-  return own
-    .filter(({ sequence = 0 }) => newest > 0 && sequence > newest)
-    .map(({ name }) => [name, 'the scenario, which has not listed it yet']);
-}
-
-/** Protects the point that was just verified from retention. Otherwise its capture would have been wasted. */
-const withJustVerified = (
-  inUse: ReadonlyMap<string, string>,
-  { justVerified }: PruneRequest,
-): ReadonlyMap<string, string> =>
-  justVerified === undefined
-    ? inUse
-    : new Map([[justVerified, 'the capture that has just verified it'], ...inUse]);
 
 const holdOf = ({ name, held }: RetainedPoint, { holds }: PointUse): string | undefined =>
   holds?.has(name) === true ? holds.get(name) : held;
@@ -179,3 +164,41 @@ export const retentionCandidate = (
   isIncomplete: data.unmetNeeds !== undefined,
   held,
 });
+
+/** Limits the names in the message. The status lists all of them. */
+const MAX_LISTED_POINTS = 5;
+
+/**
+ * Detects listed recovery points that are missing from the store. A prune unlists a point before removing it, so a
+ * listed point that is missing was not removed by this operator: the directory is not mounted, or the files were
+ * deleted. The point's remains, above all its snapshots, cannot be recreated, so they are kept until the files return
+ * or an administrator confirms the loss.
+ * @throws StoreError
+ */
+export async function missingPoints(
+  listed: readonly ListedPoint[],
+  { points, damaged }: PointListing,
+  scenario: ScenarioIdentity,
+  store: Store,
+  signal: AbortSignal,
+): Promise<MissingPoints | undefined> {
+  const intact = new Set(points.map(({ name }) => name));
+  const lost = listed.filter(({ name }) => !intact.has(name));
+  if (lost.length === 0) return undefined;
+  const withoutArchive = new Map(damaged.map((point) => [point.name, point]));
+  const markers = await store.list(`${OWNERSHIP_MARKERS}${nameStem(scenario)}`, signal);
+  const withMarker = new Set(markers.map(nameOfKey));
+  const names = lost
+    .filter(({ name, claimsWithData, isGuarded = false }) => {
+      if (isGuarded) return true;
+      const manifest = withoutArchive.get(name);
+      if ((manifest ?? { claimsWithData }).claimsWithData !== 0) return true;
+      // Without volume data, only the point's files can remain. Keep them in case the manifest returns.
+      return manifest === undefined && withMarker.has(name);
+    })
+    .map(({ name }) => name);
+  return names.length === 0 ? undefined : { points: names, message: describe(names, store) };
+}
+
+const describe = (names: readonly string[], { location }: Store): string =>
+  `recovery points ${firstFew(names, MAX_LISTED_POINTS)} are missing or incomplete in ${location}, and Antipode did not remove them. Their remaining data, such as volume snapshots, is kept. Restore the lost files or, if they are permanently lost, list the points in the DRScenario annotation ${POINTS_GONE_ANNOTATION}`;

@@ -4,10 +4,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { TEST_KEY } from '../../../hack/harness/test-key.ts';
+import { manualClock } from '../../../test/support/manual-clock.ts';
+import { partialCluster } from '../../../test/support/region.ts';
+import { nativeEngine } from '../../../test/support/services.ts';
 import { silent } from '../../../test/support/silent-log.ts';
 import { directoryStore } from '../../../test/support/store/directory-store.ts';
-import type { KubeObject } from '../../api/object.ts';
-import { objectKey } from '../../api/object.ts';
+import { type KubeObject, objectKey } from '../../api/object.ts';
+import { drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { instant, toRfc3339 } from '../../domain/base/time.ts';
 import { type Store, StoreError } from '../../system/store/store.ts';
 import { PointDamagedError, type PublishedPoint } from '../engine.ts';
@@ -24,8 +27,7 @@ import {
   newestPoint,
   openPoint,
 } from './points.ts';
-import { freeName, type Publication, publish } from './publish.ts';
-import { MAX_BUFFERED_BYTES } from './upload-archive.ts';
+import { freeName, MAX_BUFFERED_BYTES, type Publication, publish } from './publish.ts';
 
 const START = instant(Date.parse('2026-11-23T12:00:00.000Z'));
 const signal = new AbortController().signal;
@@ -311,4 +313,37 @@ describe('a large point', () => {
     await store.put(encryptedArchiveKey('dr-shop-1'), body.fill(0, 20, 200), signal);
     await expect(openPoint(store, 'dr-shop-1', signal)).rejects.toThrow('its archive cannot be decrypted');
   });
+});
+
+test('an unwritable store is reported before the source is read', async () => {
+  const refuse = () => Promise.reject(new StoreError('StoreReadOnly', 'mount its volume writable'));
+  const store = {
+    location: 'file:///points',
+    put: refuse,
+    putStream: refuse,
+    getRange: async () => undefined,
+    create: refuse,
+    copy: refuse,
+    remove: refuse,
+    get: async () => undefined,
+    list: async () => [],
+  };
+  const spec = drScenarioSpec.parse({
+    source: { region: 'eu-west' },
+    recovery: { region: 'eu-north' },
+    objectives: { rpo: '5m', rto: '10m' },
+    resources: { namespaces: ['shop'] },
+  });
+  // Any request to the cluster fails the test.
+  const regions = { source: partialCluster('eu-west', {}), recovery: undefined };
+  const engine = nativeEngine({ store, clock: manualClock(), log: silent });
+
+  const captured = engine.capture(
+    { namespace: 'dr', name: 'shop', uid: 'u' },
+    spec,
+    regions,
+    new AbortController().signal,
+  );
+
+  await expect(captured).rejects.toThrow('mount its volume writable');
 });

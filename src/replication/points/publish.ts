@@ -1,32 +1,37 @@
 /**
- * Publishes a recovery point atomically. The write order is essential: ownership marker, archive, Velero's extra
- * files, Velero's Backup record, and finally the manifest. A point is published once its manifest exists. An earlier
- * crash leaves an unlisted point with a marker, which {@link collectHalfWritten} removes.
+ * Publishes a recovery point atomically. The write order is essential: ownership marker, archive, and finally the
+ * manifest. A point is published once its manifest exists. An earlier crash
+ * leaves an unlisted point with a marker, which {@link collectHalfWritten} removes.
  */
 
+import { createHash } from 'node:crypto';
 import { mayDelete, type Permit } from '../../domain/executions/deletion/may-delete.ts';
 import type { PointManifest } from '../../domain/objects/point-format/point.ts';
 import type { RecoveryKey } from '../../domain/objects/point-format/recovery-key.ts';
-import type { Log } from '../../system/runtime/log.ts';
-import { describeError } from '../../system/runtime/log.ts';
-import { exists, type Store } from '../../system/store/store.ts';
+import { orError } from '../../system/runtime/deadline.ts';
+import { describeError, type Log } from '../../system/runtime/log.ts';
+import { encrypt, encryptChunks } from '../../system/store/age.ts';
+import { exists, type Store, StoreError } from '../../system/store/store.ts';
 import type { PublishedPoint } from '../engine.ts';
-import type { ArchivedObject } from './archive.ts';
+import { sha256 } from '../objects/digest.ts';
+import type { ScenarioIdentity } from '../scenario.ts';
+import { type ArchivedObject, archiveChunks, writeArchive } from './archive.ts';
 import {
   archiveKey,
   backupFolder,
   backupKey,
   confirmationKey,
   encryptedArchiveKey,
-  extraKey,
   holdKey,
+  logKey,
   manifestKey,
   ownershipMarkerKey,
+  storedArchiveKey,
+  writeCheckKey,
 } from './layout.ts';
 import { writeManifest } from './manifest-file.ts';
 import { confirmOwnership, ownershipMarkerBody, reservePointName } from './ownership-marker.ts';
 import { parseJson } from './record-file.ts';
-import { uploadArchive } from './upload-archive.ts';
 import { isOurBackup } from './velero-files.ts';
 
 /** A manifest without the fields that are known only after the archive is written. */
@@ -61,8 +66,6 @@ export async function freeName(
   }
 }
 
-const logKey = (name: string): string => extraKey(name, 'logs.gz');
-
 /** @throws StoreError, after removing the partial point if possible; otherwise it is garbage-collected later */
 export async function publish(
   publication: Publication,
@@ -70,48 +73,29 @@ export async function publish(
   log: Log,
   signal: AbortSignal,
 ): Promise<PublishedPoint> {
-  const { name, capturedAt, scenario, objective } = publication.draft;
+  const { draft, key } = publication;
+  const { name, capturedAt, scenario, objective } = draft;
   const marker = ownershipMarkerBody(capturedAt, { ...scenario, objective });
   await reservePointName(store, name, marker, signal);
   try {
-    return await writeAll(publication, marker, store, signal);
+    const archive = { ...(await uploadArchive(publication, store, signal)), encrypted: true as const };
+    // On a server without conditional writes another operator may have taken the name after us.
+    await confirmOwnership(store, name, marker, signal);
+    return await writeManifest(store, { ...draft, archive }, key, signal);
   } catch (error) {
+    // The point is erased only if the marker is still ours, because another operator may have taken the name.
+    const erase = () => erasePoint(store, mayDelete(name, { kind: 'Scratch' }), signal);
     if (!signal.aborted)
-      await eraseIfOwned(store, name, marker, signal).catch((problem: unknown) => {
-        log.warn(
-          { point: name, problem: describeError(problem) },
-          'an unpublished point could not be removed; it is not listed and will be collected later',
-        );
-      });
+      await confirmOwnership(store, name, marker, signal)
+        .then(erase)
+        .catch((problem: unknown) => {
+          log.warn(
+            { point: name, problem: describeError(problem) },
+            'an unpublished point could not be removed; it is not listed and will be collected later',
+          );
+        });
     throw error;
   }
-}
-
-/** Erases a point only if the marker is still ours, because another operator may have taken the name. */
-async function eraseIfOwned(
-  store: Store,
-  name: string,
-  marker: Uint8Array,
-  signal: AbortSignal,
-): Promise<void> {
-  await confirmOwnership(store, name, marker, signal);
-  await erasePoint(store, mayDelete(name, { kind: 'Scratch' }), signal);
-}
-
-async function writeAll(
-  { draft, objects, like, key }: Publication,
-  marker: Uint8Array,
-  store: Store,
-  signal: AbortSignal,
-): Promise<PublishedPoint> {
-  const { name } = draft;
-  const manifest: PointManifest = {
-    ...draft,
-    archive: await uploadArchive({ draft, objects, like, key }, store, signal),
-  };
-  // On a server without conditional writes another operator may have taken the name after us.
-  await confirmOwnership(store, name, marker, signal);
-  return writeManifest(store, manifest, key, signal);
 }
 
 /**
@@ -140,4 +124,103 @@ export async function erasePoint(
   await store.remove(holdKey(name), signal);
   await store.remove(confirmationKey(name), signal);
   await store.remove(ownershipMarkerKey(name), signal);
+}
+
+/** The archive is streamed if its objects exceed this size as JSON. */
+export const MAX_BUFFERED_BYTES = 8 * 1024 * 1024;
+
+type ArchiveDigest = PointManifest['archive'];
+
+/**
+ * Writes a point's archive to the store. A small archive is built in memory, and a large one is streamed. An archive
+ * that the store already has is copied there instead of uploaded.
+ * @throws StoreError
+ */
+async function uploadArchive(
+  { draft, objects, like, key }: Publication,
+  store: Store,
+  signal: AbortSignal,
+): Promise<ArchiveDigest> {
+  const file = encryptedArchiveKey(draft.name);
+  const copyIfSame = async (digest: ArchiveDigest): Promise<boolean> =>
+    like?.archive.sha256 === digest.sha256 && store.copy(storedArchiveKey(like), file, signal);
+  if (draft.objects.reduce((sum, { bytes }) => sum + bytes, 0) <= MAX_BUFFERED_BYTES) {
+    const archive = await writeArchive(objects);
+    const digest = { sha256: sha256(archive), bytes: archive.byteLength };
+    if (!(await copyIfSame(digest))) await store.put(file, await encrypt(archive, key), signal);
+    return digest;
+  }
+  // The digest is known only after compression, so compress in advance only if it is likely to match.
+  if (like !== undefined && haveSameVersions(draft, like)) {
+    const digest = await digestWhile(objects, async (chunks) => {
+      for await (const _ of chunks) signal.throwIfAborted();
+    });
+    if (await copyIfSame(digest)) return digest;
+  }
+  return digestWhile(objects, (chunks) => store.putStream(file, encryptChunks(chunks, key), signal));
+}
+
+function haveSameVersions({ objects }: Draft, like: PointManifest): boolean {
+  return (
+    objects.length === like.objects.length &&
+    objects.every(({ key, resourceVersion }, index) => {
+      const earlier = like.objects[index];
+      return earlier?.key === key && earlier.resourceVersion === resourceVersion;
+    })
+  );
+}
+
+/** Computes the digest of the archive while `consume` reads it to its end. */
+async function digestWhile(
+  objects: readonly ArchivedObject[],
+  consume: (chunks: AsyncIterable<Uint8Array>) => Promise<void>,
+): Promise<ArchiveDigest> {
+  const hash = createHash('sha256');
+  let bytes = 0;
+  async function* hashed(): AsyncGenerator<Uint8Array> {
+    for await (const chunk of archiveChunks(objects)) {
+      hash.update(chunk);
+      bytes += chunk.byteLength;
+      yield chunk;
+    }
+  }
+  await consume(hashed());
+  return { sha256: hash.digest('hex'), bytes };
+}
+
+/**
+ * Checks that a store is writable. Otherwise a full or read-only store, a wrong bucket or wrong credentials would only
+ * show up at the end of a long first capture.
+ * @throws StoreError
+ */
+export async function checkStoreWritable(
+  store: Store,
+  scenario: ScenarioIdentity,
+  signal: AbortSignal,
+): Promise<void> {
+  const key = writeCheckKey(scenario);
+  await store.put(key, Buffer.from('Antipode can write here.\n'), signal);
+  await store.remove(key, signal);
+}
+
+const FIELD = 'spec.replication.store.s3.encryption';
+
+/**
+ * Checks that the server has encrypted a point, because some accept the request and ignore it. That does not fail the
+ * capture: an application without recovery points is the greater risk.
+ * @returns undefined if the server reports the wanted algorithm for the point's manifest
+ */
+export async function encryptionProblem(
+  store: Store,
+  point: string,
+  wanted: string,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const used =
+    store.serverEncryption &&
+    (await orError(store.serverEncryption(manifestKey(point), signal), StoreError, signal));
+  if (used instanceof StoreError) return `${FIELD} could not be verified: ${used.message}`;
+  return used === wanted
+    ? undefined
+    : `${FIELD} asks for ${wanted}, but ${store.location} reports ${used ?? 'no'} server-side encryption for the newest recovery point. Unless that point predates the setting, the server ignores it. Set up encryption on the server, or remove the field and rely on a recovery key`;
 }

@@ -4,6 +4,7 @@ import { snapshotKey, snapshotsOf } from '../../domain/data/mover/repository.ts'
 import type { RepositoryHealth } from '../../domain/data/mover/repository-health.ts';
 import { snapshotId } from '../../domain/objects/point-format/copy-records.ts';
 import type { ResticCopy } from '../../domain/objects/point-format/point.ts';
+import { orError } from '../../system/runtime/deadline.ts';
 import { type Store, StoreError, type Version } from '../../system/store/store.ts';
 import { sha256 } from '../objects/digest.ts';
 import { readRecord } from './record-file.ts';
@@ -49,23 +50,21 @@ export async function knownVersions(
   prefix: string,
   signal: AbortSignal,
 ): Promise<readonly Version[]> {
-  try {
-    return (await store.versions?.list(prefix, signal)) ?? [];
-  } catch (error) {
-    if (!(error instanceof StoreError) || signal.aborted) throw error;
-    return [];
-  }
+  const listed = store.versions && (await orError(store.versions.list(prefix, signal), StoreError, signal));
+  return listed === undefined || listed instanceof StoreError ? [] : listed;
 }
 
-/** restic names its files after their digest. */
 export async function readIntact(
   store: Store,
   key: string,
   signal: AbortSignal,
 ): Promise<Uint8Array | undefined> {
   const body = await store.get(key, signal);
-  return body !== undefined && key.endsWith(`/${sha256(body)}`) ? body : undefined;
+  return body !== undefined && matchesName(key, body) ? body : undefined;
 }
 
 export const isIntact = async (store: Store, key: string, signal: AbortSignal): Promise<boolean> =>
   (await readIntact(store, key, signal)) !== undefined;
+
+/** restic names all of its files but the config after their digest. */
+export const matchesName = (key: string, body: Uint8Array): boolean => key.endsWith(`/${sha256(body)}`);

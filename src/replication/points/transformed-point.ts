@@ -51,7 +51,11 @@ export function limitedTransforms(
 /** @throws InvalidTransformsError */
 export function transformedPoint(point: OpenPoint, transforms: readonly TransformSpec[]): TransformedPoint {
   const compiled = limitedTransforms(transforms, passageOf(point));
-  if (compiled.transforms.length === 0) return untransformed(point);
+  if (compiled.transforms.length === 0) {
+    const { manifest, digest } = point;
+    const object = (key: string) => point.object(key);
+    return { manifest, captured: manifest, digest, object, failures: new Map(), warnings: [] };
+  }
   const { to } = compiled.namespaces;
   const captured = point.manifest.objects.flatMap(({ key }) => point.object(key) ?? []);
   const { outcomes, warnings } = transformForRecovery(captured, compiled);
@@ -71,11 +75,8 @@ export function transformedPoint(point: OpenPoint, transforms: readonly Transfor
       ? { ...entry, pods: transformRecord(entry.pods, before, outcome, compiled) }
       : entry;
   });
-  const manifest = transformManifest(
-    { ...point.manifest, objects: entries },
-    (key) => renamedKey(key, to),
-    replaced,
-  );
+  const renamed = (key: string): string => renamedKey(key, to);
+  const manifest = transformManifest({ ...point.manifest, objects: entries }, renamed, replaced);
   const lacks = [...withheldChanges(outcomes, compiled), ...(manifest.lacks ?? [])];
   return {
     manifest: withTransformedJobs({ ...manifest, ...(lacks.length > 0 && { lacks }) }, compiled),
@@ -113,17 +114,6 @@ function withTransformedJobs(manifest: PointManifest, compiled: CompiledTransfor
   return {
     ...manifest,
     finishedJobs: outcomes.flatMap((outcome) => (outcome.kind === 'transformed' ? [outcome.object] : [])),
-  };
-}
-
-function untransformed(point: OpenPoint): TransformedPoint {
-  return {
-    manifest: point.manifest,
-    captured: point.manifest,
-    digest: point.digest,
-    object: (key) => point.object(key),
-    failures: new Map(),
-    warnings: [],
   };
 }
 

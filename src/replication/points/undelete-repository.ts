@@ -4,10 +4,9 @@
  */
 import { REPOSITORIES } from '../../domain/data/mover/repository.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';
-import type { Version } from '../../system/store/store.ts';
-import { sha256 } from '../objects/digest.ts';
-import type { FileHistory } from './file-history.ts';
+import type { Version, Versions } from '../../system/store/store.ts';
 import { CONCURRENT_REQUESTS } from './object-lock.ts';
+import { matchesName } from './repositories.ts';
 import type { Blob, OpenRepository, References, RepositoryReader } from './restic-format.ts';
 
 /** A pack is held in memory, and can have 128 MiB. */
@@ -30,9 +29,6 @@ export interface RepositoryPlan {
   /** Why a snapshot is incomplete, by its ID. */
   readonly problems: ReadonlyMap<string, string>;
 }
-
-/** restic names all of its files but the config after their digest. */
-export const matchesName = (key: string, body: Uint8Array): boolean => key.endsWith(`/${sha256(body)}`);
 
 /** @throws StoreError */
 export async function planRepository(
@@ -193,9 +189,62 @@ async function walkTrees(
     level = next.flat();
   }
   const known = new Map<string, boolean>();
-  const isWhole = (id: string): boolean => {
-    const result = known.getOrInsertComputed(id, () => subtrees.get(id)?.every(isWhole) ?? false);
-    return result;
-  };
+  const isWhole = (id: string): boolean =>
+    known.getOrInsertComputed(id, () => subtrees.get(id)?.every(isWhole) ?? false);
   return { used, isComplete: (root: References): boolean => visit(root)?.every(isWhole) === true };
+}
+
+/**
+ * The surviving versions of a bucket's files. Versions are told apart by their content, never by their times.
+ * Every method that reads a version throws StoreError.
+ */
+export class FileHistory {
+  /** Without delete markers. The current version comes first. */
+  readonly #byKey: ReadonlyMap<string, readonly Version[]>;
+  readonly read: (version: Version) => Promise<Uint8Array>;
+
+  constructor(listed: readonly Version[], versions: Versions, signal: AbortSignal) {
+    const files = listed.filter(({ isDeleteMarker }) => !isDeleteMarker);
+    this.#byKey = Map.groupBy(
+      files.toSorted((a, b) => Number(b.isLatest) - Number(a.isLatest)),
+      ({ key }) => key,
+    );
+    this.read = (version) => versions.get(version, signal);
+  }
+
+  keys(prefix = ''): readonly string[] {
+    return [...this.#byKey.keys()].filter((key) => key.startsWith(prefix));
+  }
+
+  newest(key: string): Version | undefined {
+    return this.#byKey.get(key)?.[0];
+  }
+
+  isVisible(key: string): boolean {
+    return this.newest(key)?.isLatest === true;
+  }
+
+  /** The newest version for which `parse` returns a value. */
+  async find<Value>(
+    key: string,
+    parse: (body: Uint8Array) => Value | undefined | Promise<Value | undefined>,
+  ): Promise<{ readonly version: Version; readonly value: Value } | undefined> {
+    for (const version of this.#byKey.get(key) ?? []) {
+      const value = await parse(await this.read(version));
+      if (value !== undefined) return { version, value };
+    }
+    return undefined;
+  }
+
+  /** The newest good version, or else the newest. A file is downloaded only if there is a choice. */
+  async best(
+    key: string,
+    isGood: (body: Uint8Array) => boolean | Promise<boolean>,
+  ): Promise<Version | undefined> {
+    const hasChoice = (this.#byKey.get(key)?.length ?? 0) > 1;
+    const found = hasChoice
+      ? await this.find(key, async (body) => (await isGood(body)) || undefined)
+      : undefined;
+    return found?.version ?? this.newest(key);
+  }
 }

@@ -20,12 +20,12 @@ import { traitsOf } from '../../domain/data/volumes/methods.ts';
 import { pvcNameFromKey } from '../../domain/data/volumes/unprotected.ts';
 import type { PointManifest, PointVolume } from '../../domain/objects/point-format/point.ts';
 import type { Keyring } from '../../domain/objects/point-format/recovery-key.ts';
+import { orError } from '../../system/runtime/deadline.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';
 import type { Store, Version, Versions } from '../../system/store/store.ts';
 import { PointDamagedError, type PublishedPoint } from '../engine.ts';
 import type { PointSummary } from '../kept-points.ts';
 import type { ScenarioName } from '../scenario.ts';
-import { FileHistory } from './file-history.ts';
 import {
   backupFolder,
   confirmationKey,
@@ -42,8 +42,9 @@ import { checkArchive, checkPoint } from './points.ts';
 import { retentionCandidate } from './prune.ts';
 import { parseJson, parseRecord } from './record-file.ts';
 import { kindOfKey, RECORDS } from './records.ts';
+import { matchesName } from './repositories.ts';
 import type { OpenRepository } from './restic-format.ts';
-import { CONCURRENT_PACKS, matchesName, planRepository, type RepositoryPlan } from './undelete-repository.ts';
+import { CONCURRENT_PACKS, FileHistory, planRepository, type RepositoryPlan } from './undelete-repository.ts';
 
 export type VersionedStore = Store & { readonly versions: Versions; readonly openRepository: OpenRepository };
 
@@ -288,7 +289,9 @@ async function archiveFiles(manifest: PointManifest, search: Search) {
   const isIntact = async (body: Uint8Array): Promise<boolean> => {
     const getRange: Store['getRange'] = async (_, { offset, length }) =>
       body.subarray(offset, offset + length);
-    return (await damageOf(checkArchive({ ...store, getRange }, manifest, signal))).length === 0;
+    return (
+      (await orError(checkArchive({ ...store, getRange }, manifest, signal), PointDamagedError)) === undefined
+    );
   };
   const others = history.keys(backupFolder(manifest.name)).filter((key) => key !== archive);
   return [
@@ -296,12 +299,6 @@ async function archiveFiles(manifest: PointManifest, search: Search) {
     ...(await inParallel(others, 1, (key) => bestVersion(key, search))),
   ];
 }
-
-const damageOf = (check: Promise<void>): Promise<readonly string[]> =>
-  check.then(
-    () => [],
-    (error: unknown) => (error instanceof PointDamagedError ? [error.message] : Promise.reject(error)),
-  );
 
 /** How the files without a digest or schema begin, by their extension. */
 const MAGIC: Readonly<Record<string, string>> = {
@@ -354,7 +351,8 @@ export async function checkRollback(
   { point: { manifest, digest } }: Rollback,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
-  const problems = [...(await damageOf(checkPoint(store, manifest.name, digest, signal)))];
+  const damage = await orError(checkPoint(store, manifest.name, digest, signal), PointDamagedError);
+  const problems = damage === undefined ? [] : [damage.message];
   const search = await startSearch(store, manifest.scenario, ({ isLatest }) => isLatest, signal);
   const plans = await planRepositories([manifest], search);
   for (const volume of manifest.volumes ?? []) {

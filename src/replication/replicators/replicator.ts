@@ -1,5 +1,5 @@
 /**
- * A replicator keeps a replica of one database, bucket or other system in the standby region, and swaps the roles in
+ * A replicator keeps a replica of one database, bucket or other system in the other region, and swaps the roles in
  * a move. Unlike a volume's replication method it has no copy per recovery point, only a present state. Every call
  * returns quickly and may be repeated.
  */
@@ -20,7 +20,7 @@ import type { OpenBucket } from './bucket/bucket-access.ts';
 /** All methods throw KubeError and StoreError. */
 export interface Replicator {
   /** Creates, rebuilds and measures the replica. Called repeatedly between moves, on the same instance. */
-  replicate(standby: Standby, signal: AbortSignal): Promise<Observed>;
+  replicate(overwritable: Overwritable, signal: AbortSignal): Promise<Observed>;
   /** Runs while the application still serves. It fails if the handover cannot work. */
   prepareDemotion(signal: AbortSignal): Promise<Progress>;
   /** Done once the primary accepts no more writes. In a rollback, it may not have finished its promotion. */
@@ -34,10 +34,10 @@ export interface Replicator {
 }
 
 /**
- * What may be overwritten in the standby region. Unused: anything but a primary. Fenced: also a former primary.
+ * What may be overwritten in the replica's region. Unused: anything but a primary. Fenced: also a former primary.
  * InDoubt: nothing, because the application may be writing there.
  */
-export type Standby = 'Unused' | 'Fenced' | 'InDoubt';
+export type Overwritable = 'Unused' | 'Fenced' | 'InDoubt';
 
 export interface Promotion {
   /** The state of the old primary. */
@@ -85,7 +85,7 @@ export interface ReplicatorServices {
   readonly network: Network;
   readonly openBucket: OpenBucket;
   /** The UID of the objective cluster, if known. */
-  readonly objectiveUid?: string | undefined;
+  readonly objectiveUid: string | undefined;
 }
 
 export interface ReplicatorDeps {

@@ -8,9 +8,8 @@ import { objectKey } from '../../api/object.ts';
 import { tick } from '../../domain/base/time.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
-import type { RestoreContext } from './context.ts';
 import { restoreObjects } from './restore.ts';
-import { sessions } from './sessions.ts';
+import { type RestoreContext, sessions } from './sessions.ts';
 
 const { signal } = new AbortController();
 
@@ -32,7 +31,7 @@ function aRegion(kind: string) {
   /** Starts a session that believes the object to be absent. @returns a function that restores it */
   const aSession = () => {
     const context: RestoreContext = {
-      ...sessions({ tick: () => tick(0) }).of(point, cluster),
+      ...sessions({ tick: () => tick(0) })(point, cluster),
       point,
       scenario: { namespace: 'dr', name: 'shop', uid: 'u' },
       options: { conflicts: 'Report' },

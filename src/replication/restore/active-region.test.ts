@@ -54,7 +54,7 @@ function activeRegion(present: readonly KubeObject[], captured: readonly KubeObj
   const point: OpenPoint = { digest: '', manifest, object: (key) => byKey.get(key) };
   const known = sessions(clock);
   const restore = async (): Promise<readonly ApplyOutcome[]> => {
-    const session = known.of(point, target);
+    const session = known(point, target);
     const replay = { ...session, point, scenario, options: { conflicts: 'Report' as const }, log: silent };
     return restoreObjects(replay, [...byKey.keys()], signal);
   };

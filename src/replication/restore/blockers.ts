@@ -1,11 +1,12 @@
 /**
  * Builds the outcomes for objects that the target does not accept: the cause, whether a retry can help, and the remedy.
  */
-
 import { arrayAt, textAt } from '../../api/fields.ts';
-import type { KubeObject } from '../../api/object.ts';
-import type { KubeError } from '../../system/kube/errors.ts';
+import { type KubeObject, parseRefKey } from '../../api/object.ts';
+import { isSystemPermission, KUBE_SYSTEM } from '../../domain/graph/selection/cluster-supplied.ts';
+import type { KubeError, KubeErrorCode } from '../../system/kube/errors.ts';
 import type { ApplyOutcome } from '../apply-outcome.ts';
+import type { OpenPoint } from '../engine.ts';
 import type { Decision, ForeignOwner } from '../objects/overwrite-rules.ts';
 import type { NotProvided } from '../volumes/methods/method.ts';
 
@@ -76,8 +77,12 @@ export function blockerFromError(key: string, error: KubeError): RestoreBlocker 
   const { kind } = classification;
   const isLimited = error.denial === 'admission' && DENIED_BY_LIMIT_RANGE.test(error.message);
   const remedy = isLimited ? CORRECT_LIMIT_RANGE : classification.remedy;
-  const why = { cause: error.message, remedy };
-  return { kind, key, message: `${key}: ${error.message} (${remedy})`, why };
+  return {
+    kind,
+    key,
+    message: `${key}: ${error.message} (${remedy})`,
+    why: { cause: error.message, remedy },
+  };
 }
 
 function blocker(
@@ -100,17 +105,14 @@ export function notServed(key: string, apiVersion: string, cluster: string): Res
 /** @param served the apiVersion in which the target serves the same kind */
 export function versionNotServed(
   key: string,
-  wanted: KindAt,
+  { apiVersion, kind }: KubeObject,
   served: string,
   cluster: string,
 ): RestoreBlocker {
-  const { apiVersion, kind } = wanted;
   const cause = `${cluster} serves ${kind} as ${served}, but it was captured as ${apiVersion}`;
   const remedy = `serve ${apiVersion} there as well, or make ${served} the preferred version in the source so that the next recovery point uses it`;
   return blocker('refused', key, cause, remedy);
 }
-
-type KindAt = Pick<KubeObject, 'apiVersion' | 'kind'>;
 
 /** For a kind whose CRD is in the same recovery point but is not established yet. */
 export function notServedYet(key: string, apiVersion: string, cluster: string): RestoreBlocker {
@@ -133,6 +135,9 @@ export function beingDeleted(
     'the recovery continues once it is gone: the controllers that added the finalizers must remove them, because Antipode never does';
   return blocker('blocked', key, `${cause}, held by the finalizers ${finalizers}`, remedy, '; ');
 }
+
+export const nameBeingDeleted = (key: string, found: KubeObject, cluster: string): RestoreBlocker =>
+  beingDeleted(key, 'an object with this name', found, cluster);
 
 /** Lists an object's finalizers. For a namespace, adds its controller's report of the finalizers left inside it. */
 function finalizersOf(found: KubeObject): string {
@@ -190,6 +195,10 @@ export function fieldsPruned(key: string, fields: string, cluster: string): Rest
   return blocker('refused', key, cause, remedy);
 }
 
+/** For an object that a controller in the target is about to create. */
+export const awaited = (key: string, cause: string, remedy: string): RestoreBlocker =>
+  blocker('awaited', key, cause, remedy, '; ');
+
 /** For a PVC whose data is not ready to be used. */
 export function notProvided(key: string, why: NotProvided): RestoreBlocker {
   if (!('kind' in why)) return blocker('blocked', key, why.cause, why.remedy);
@@ -202,12 +211,8 @@ export function notProvided(key: string, why: NotProvided): RestoreBlocker {
 /** For a token Secret without its ServiceAccount, which the cluster would delete immediately. */
 export function serviceAccountMissing(key: string, account: string, cluster: string): RestoreBlocker {
   const cause = `${cluster} has no ServiceAccount ${account}, so it would delete this token Secret`;
-  return blocker(
-    'blocked',
-    key,
-    cause,
-    'create the ServiceAccount, or exclude the Secret with resources.exclude',
-  );
+  const remedy = 'create the ServiceAccount, or exclude the Secret with resources.exclude';
+  return blocker('blocked', key, cause, remedy);
 }
 
 /**
@@ -259,3 +264,35 @@ function describeOwner(owner: ForeignOwner): string {
   }
   return 'was not created by Antipode';
 }
+
+/** Errors that concern one object rather than the server or the network, so other objects may still succeed. */
+export const OBJECT_REFUSALS: ReadonlySet<KubeErrorCode> = new Set([
+  'AlreadyExists',
+  'Conflict',
+  'Forbidden',
+  'Invalid',
+  'NotFound',
+  'Unavailable',
+]);
+
+// Some clusters, such as GKE Autopilot, forbid writes to kube-system. An application's permissions there are only a
+// dependency, and it may well run without them, so it is recovered with a warning.
+
+type Point = Pick<OpenPoint, 'object'>;
+
+/** A scenario that selects kube-system itself must restore its objects. */
+export function isOptionalPermission(key: string, point: Point): boolean {
+  const ref = parseRefKey(key);
+  return (
+    ref !== undefined && isSystemPermission(ref) && point.object(`Namespace/${KUBE_SYSTEM}`) === undefined
+  );
+}
+
+/** An admission policy answers Invalid, and a binding whose role was denied can get NotFound. */
+const PERMISSION_DENIALS: readonly KubeError['code'][] = ['Forbidden', 'Invalid', 'NotFound'];
+
+/** @returns a remark that follows the object's name, or undefined if the error blocks the restore */
+export const describeDeniedPermission = (key: string, point: Point, error: KubeError): string | undefined =>
+  PERMISSION_DENIALS.includes(error.code) && isOptionalPermission(key, point)
+    ? `cannot be restored (${error.message}), so the application lacks this permission. Have an administrator grant it in ${error.cluster}, or list it in spec.resources.exclude`
+    : undefined;

@@ -3,9 +3,15 @@
  * whether a platform created the same object in other namespaces. Restores, preflights and dry runs all use it, so
  * they agree. Only existing objects that Antipode does not own cost extra requests.
  */
-
 import { textAt } from '../../api/fields.ts';
-import { type KubeObject, objectKey, parseRefKey } from '../../api/object.ts';
+import {
+  groupOf,
+  type KubeObject,
+  mainOwnerOf,
+  type OwnerReference,
+  objectKey,
+  parseRefKey,
+} from '../../api/object.ts';
 import { isOurs, SCENARIO_LABEL, scenarioLabel, scenarioOf } from '../../api/ownership.ts';
 import { mayAdopt } from '../../domain/graph/gitops/adoption.ts';
 import { parsePvcName, pvcPrefixes } from '../../domain/graph/infer/storage.ts';
@@ -13,15 +19,20 @@ import { isCustom, kindOf } from '../../domain/objects/kinds.ts';
 import { storageClassOf } from '../../domain/objects/storage-class.ts';
 import type { Cluster, ResourceType } from '../../system/kube/cluster.ts';
 import { grantOf, sharedClient } from '../../system/kube/confined-cluster.ts';
-import { unlessForbidden } from '../../system/kube/requests.ts';
-import { STATEFUL_SETS } from '../../system/kube/resource-types.ts';
+import { KubeError } from '../../system/kube/errors.ts';
+import { findOne, unlessForbidden } from '../../system/kube/requests.ts';
+import { PODS, STATEFUL_SETS } from '../../system/kube/resource-types.ts';
 import type { OpenPoint } from '../engine.ts';
-import { isImposed, reuseOf } from '../objects/adoption-rules.ts';
 import { controllersOf, isWrittenByOperator } from '../objects/field-managers.ts';
-import { type Decision, decide, type OwnershipContext } from '../objects/overwrite-rules.ts';
+import {
+  type Decision,
+  decide,
+  isImposed,
+  type OwnershipContext,
+  reuseOf,
+} from '../objects/overwrite-rules.ts';
 import type { SharedRequirements } from '../objects/shared-objects.ts';
-import type { RestoringScenario } from '../scenario.ts';
-import { isUsedByOthers, ownerChainOf } from './owner-chain.ts';
+import type { RestoringScenario, ScenarioIdentity } from '../scenario.ts';
 
 export interface DecisionContext {
   readonly cluster: Cluster;
@@ -132,9 +143,13 @@ async function ownershipContext(
   const named = await namedBy(context, captured, existing, signal);
   if (named.length > 0) return { owners, named };
   // Only their field managers are compared.
-  const sameNameObjects = await sameNameObjectsOf(sharedClient(context.cluster), existing, type, signal);
+  const { name, namespace = '' } = existing.metadata;
+  const list = sharedClient(context.cluster).list(type, { fieldSelector: `metadata.name=${name}` }, signal);
+  const { items } = await unlessForbidden(list, { items: [] });
+  const sameNameObjects = items.filter(
+    ({ metadata }) => metadata.name === name && metadata.namespace !== existing.metadata.namespace,
+  );
   if (sameNameObjects.length > 0) return { owners, sameNameObjects };
-  const { namespace = '' } = existing.metadata;
   const isPrepared = !(await isUsedByOthers(context.cluster, namespace, context.scenario, signal));
   return { owners, isPrepared };
 }
@@ -169,26 +184,11 @@ async function namedBy(
   });
   const found = await Promise.all(
     refs.map(async (ref) => {
-      const type = await cluster.typeFor(ref, signal);
-      const resource = type && (await cluster.get(type, ref, signal));
+      const resource = await findOne(cluster, ref, ref, signal);
       return resource === undefined ? [] : [resource, ...(await ownerChainOf(cluster, resource, signal))];
     }),
   );
   return found.flat();
-}
-
-/** Returns nothing if listing across namespaces is forbidden. @throws KubeError */
-async function sameNameObjectsOf(
-  cluster: Cluster,
-  { metadata }: KubeObject,
-  type: ResourceType,
-  signal: AbortSignal,
-): Promise<readonly KubeObject[]> {
-  const list = cluster.list(type, { fieldSelector: `metadata.name=${metadata.name}` }, signal);
-  const { items } = await unlessForbidden(list, { items: [] });
-  return items.filter(
-    (item) => item.metadata.name === metadata.name && item.metadata.namespace !== metadata.namespace,
-  );
 }
 
 /** Returns what the rest of the point requires of a shared, cluster-scoped object. */
@@ -214,4 +214,60 @@ function driversOf(name: string, point: OpenPoint): ReadonlyMap<string, string> 
         : [],
     ),
   );
+}
+
+// Resolves owner chains in the target, and detects whether another application uses a namespace.
+
+/** Real chains are short: the Secret of a Certificate of an Ingress has two owners. */
+const MAX_OWNER_DEPTH = 8;
+
+/** Returns an object's owner, that owner's owner and so on, preferring controllers. @throws KubeError */
+export async function ownerChainOf(
+  cluster: Cluster,
+  object: KubeObject,
+  signal: AbortSignal,
+): Promise<readonly KubeObject[]> {
+  const chain: KubeObject[] = [];
+  let last: KubeObject | undefined = object;
+  while (last !== undefined && chain.length < MAX_OWNER_DEPTH) {
+    const owner = mainOwnerOf(last);
+    last = owner && (await ownerIn(cluster, owner, object.metadata.namespace, signal));
+    if (last !== undefined) chain.push(last);
+  }
+  return chain;
+}
+
+async function ownerIn(
+  cluster: Cluster,
+  { apiVersion, kind, name, uid }: OwnerReference,
+  namespace: string | undefined,
+  signal: AbortSignal,
+): Promise<KubeObject | undefined> {
+  const type = await cluster.typeFor({ group: groupOf(apiVersion), kind }, signal);
+  if (type === undefined) return undefined;
+  const id = type.namespaced && namespace !== undefined ? { namespace, name } : { name };
+  const found = await cluster.get(type, id, signal);
+  return found?.metadata.uid === uid ? found : undefined;
+}
+
+/** Whether a namespace has a Pod from outside this scenario. True if listing Pods is forbidden. @throws KubeError */
+export async function isUsedByOthers(
+  cluster: Cluster,
+  namespace: string,
+  scenario: ScenarioIdentity,
+  signal: AbortSignal,
+): Promise<boolean> {
+  try {
+    const { items } = await cluster.list(PODS, { namespace }, signal);
+    // Checking one Pod per controller is enough.
+    const podsByOwner = new Map(items.map((pod) => [pod.metadata.ownerReferences?.[0]?.uid ?? pod, pod]));
+    for (const pod of podsByOwner.values()) {
+      const chain = [pod, ...(await ownerChainOf(cluster, pod, signal))];
+      if (!chain.some((member) => isOurs(member, scenario))) return true;
+    }
+    return false;
+  } catch (error) {
+    if (error instanceof KubeError && error.code === 'Forbidden') return true;
+    throw error;
+  }
 }

@@ -6,8 +6,7 @@ import { anObject } from '../../../test/support/objects.ts';
 import { silent } from '../../../test/support/silent-log.ts';
 import { type Fields, isFields } from '../../api/fields.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
-import { unreadableData } from './existing-object.ts';
-import { mergePatchTo } from './replacement-patch.ts';
+import { mergePatchTo, unreadableData } from './existing-object.ts';
 import { restoreObjects } from './restore.ts';
 import { Target } from './target.ts';
 

@@ -6,8 +6,8 @@ import { type KubeObject, objectKey } from '../../api/object.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { SECRETS } from '../../system/kube/resource-types.ts';
-import type { RestoreContext } from './context.ts';
 import { restoreHelmRecord, unlockedRelease } from './helm-records.ts';
+import type { RestoreContext } from './sessions.ts';
 
 const web = (replicas: number) => ({
   apiVersion: 'apps/v1',

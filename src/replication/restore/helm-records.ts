@@ -24,7 +24,7 @@ import {
 import { removeExactly, unlessForbidden } from '../../system/kube/requests.ts';
 import type { ApplyOutcome } from '../apply-outcome.ts';
 import type { OpenPoint } from '../engine.ts';
-import type { DesiredObject, RestoreContext } from './context.ts';
+import type { DesiredObject, RestoreContext } from './sessions.ts';
 
 interface History {
   /** The release's records in the target. */

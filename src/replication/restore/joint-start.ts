@@ -13,8 +13,7 @@ import {
   revisionFor,
 } from '../../domain/data/workloads/joint-start.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
-import { createIfAbsent } from '../../system/kube/create-if-absent.ts';
-import { getOne, listOf } from '../../system/kube/requests.ts';
+import { createIfAbsent, getOne, listOf } from '../../system/kube/requests.ts';
 import { PODS, PVCS } from '../../system/kube/resource-types.ts';
 
 const REVISION = { group: 'apps', kind: 'ControllerRevision' };

@@ -12,10 +12,12 @@ import {
   siblingKey,
   VM,
 } from '../../domain/objects/kubevirt/kinds.ts';
+import { findOne } from '../../system/kube/requests.ts';
 import { startVm } from '../../system/kube/start-vm.ts';
 import type { ApplyOutcome } from '../apply-outcome.ts';
 import { methodOf } from '../volumes/methods/methods.ts';
-import type { DesiredObject, RestoreContext } from './context.ts';
+import { awaited } from './blockers.ts';
+import type { DesiredObject, RestoreContext } from './sessions.ts';
 
 /** Counted from the creation of the DataVolume. After that the PVC is created empty, like any other. */
 const IMPORTER_TIMEOUT = seconds(30);
@@ -36,8 +38,12 @@ export async function awaitImporter(
 ): Promise<ApplyOutcome | undefined> {
   if (!isOwnedByDataVolume(captured)) return undefined;
   if (methodOf(point.manifest.volumes?.find(({ claim }) => claim === key)) !== undefined) return undefined;
-  const type = await cluster.typeFor({ group: CDI_GROUP, kind: 'DataVolume' }, signal);
-  const dataVolume = type && (await cluster.get(type, captured.metadata, signal));
+  const dataVolume = await findOne(
+    cluster,
+    { group: CDI_GROUP, kind: 'DataVolume' },
+    captured.metadata,
+    signal,
+  );
   if (dataVolume === undefined || hasAnnotation(dataVolume, PRE_POPULATED)) return undefined;
   const owner = siblingKey(captured, DATA_VOLUME);
   if (existing !== undefined) {
@@ -50,7 +56,7 @@ export async function awaitImporter(
   if (timers === undefined || timers.elapsed(owner) >= IMPORTER_TIMEOUT) return undefined;
   const cause = `waiting for CDI to create it for ${owner} in ${cluster.name}`;
   const remedy = 'Antipode creates it empty if that does not happen soon';
-  return { kind: 'awaited', key, message: `${key}: ${cause}; ${remedy}`, why: { cause, remedy } };
+  return awaited(key, cause, remedy);
 }
 
 /**
@@ -71,6 +77,5 @@ export async function startIfManual(
   if (options.overwrites !== undefined && !isWritten) return live;
   if (!needsStartRequest(live, objects.find((entry) => entry.key === key)?.instance)) return live;
   await startVm(cluster, live, signal);
-  const type = await cluster.typeFor(live, signal);
-  return (type && (await cluster.get(type, live.metadata, signal))) ?? live;
+  return (await findOne(cluster, live, live.metadata, signal)) ?? live;
 }

@@ -2,43 +2,48 @@
  * Restores one object: looks up the target's object of the same name, decides who owns it, and then writes, accepts or
  * waits.
  */
-
-import type { KubeObject } from '../../api/object.ts';
+import { type KubeObject, parseRefKey } from '../../api/object.ts';
 import { isOurs } from '../../api/ownership.ts';
-import { owningCustomResource } from '../../domain/data/operators/operator-managed.ts';
+import { seconds } from '../../domain/base/time.ts';
+import {
+  hasOperatorStatus,
+  OPERATOR_STATUS_TIMEOUT,
+  owningCustomResource,
+} from '../../domain/data/operators/operator-managed.ts';
+import { isUnsealable } from '../../domain/data/operators/secret-providers.ts';
 import { isStandby } from '../../domain/data/standby/annotation.ts';
+import { fieldManagersOf, isUserManager } from '../../domain/graph/gitops/field-managers.ts';
 import { historyOf } from '../../domain/graph/gitops/helm-releases.ts';
 import { isHelmRecord } from '../../domain/graph/gitops/tracking.ts';
 import { tokenServiceAccountOf } from '../../domain/graph/selection/account-token.ts';
 import { grantOf } from '../../system/kube/confined-cluster.ts';
-import { KubeError, type KubeErrorCode } from '../../system/kube/errors.ts';
+import { KubeError } from '../../system/kube/errors.ts';
+import { findOne } from '../../system/kube/requests.ts';
+import { SERVICE_ACCOUNTS } from '../../system/kube/resource-types.ts';
+import { orError } from '../../system/runtime/deadline.ts';
 import type { ApplyOutcome } from '../apply-outcome.ts';
-import { isImposed } from '../objects/adoption-rules.ts';
 import { isBare, isWrittenByOperator } from '../objects/field-managers.ts';
-import { isDefaultServiceAccount } from '../objects/overwrite-rules.ts';
-import { beingDeleted, foreign, type RestoreBlocker, serviceAccountMissing } from './blockers.ts';
-import type { DesiredObject, RestoreContext } from './context.ts';
+import { normalize } from '../objects/normalize.ts';
+import { isDefaultServiceAccount, isImposed } from '../objects/overwrite-rules.ts';
+import {
+  awaited,
+  foreign,
+  nameBeingDeleted,
+  OBJECT_REFUSALS,
+  type RestoreBlocker,
+  serviceAccountMissing,
+} from './blockers.ts';
 import { decideInTarget } from './decide-in-target.ts';
 import { avoidSecondDefault } from './default-class.ts';
 import { completeNamespace } from './existing-namespace.ts';
 import { isLeftover, restoreExisting, unreadableData } from './existing-object.ts';
 import { restoreHelmRecord, unlockedRelease } from './helm-records.ts';
 import { awaitImporter, isOwnedByDataVolume } from './kubevirt.ts';
-import { checkPrunedFields } from './pruned-fields.ts';
-import { awaitOperator } from './wait-for-operators.ts';
+import type { DesiredObject, RestoreContext } from './sessions.ts';
 import { complement, create, resume, takeOver, update } from './write.ts';
 
 /** The maximum number of attempts when the object appears between the lookup and the create. */
 const MAX_ATTEMPTS = 3;
-/** Errors that concern one object rather than the server or the network, so other objects may still succeed. */
-export const OBJECT_REFUSALS: ReadonlySet<KubeErrorCode> = new Set([
-  'AlreadyExists',
-  'Conflict',
-  'Forbidden',
-  'Invalid',
-  'NotFound',
-  'Unavailable',
-]);
 
 /** @throws KubeError */
 export async function restoreObject(
@@ -106,8 +111,10 @@ async function reconcileObject(
     overwrites === undefined &&
     (await target.presence.isAbsent(key, type, captured, signal))
   ) {
-    const outcome = await createWithoutLookup(replay, desired, signal);
-    if (outcome !== undefined) return outcome;
+    // A rejection is inconclusive, because quotas and webhooks run before the API server detects that the object exists.
+    const outcome = await orError(create(replay, desired, signal), KubeError, signal);
+    if (!(outcome instanceof KubeError)) return outcome;
+    if (!OBJECT_REFUSALS.has(outcome.code)) throw outcome;
   }
   const existing =
     target.presence.takeStandby(key) ?? (await target.cluster.get(type, captured.metadata, signal));
@@ -135,12 +142,8 @@ async function reconcileObject(
       : takeOver(replay, desired, existing, signal);
   const imported = await awaitImporter(replay, desired, existing, signal);
   if (imported !== undefined) return imported;
-  const decision = await decideInTarget(
-    { cluster, point, scenario },
-    key,
-    { captured, existing, type },
-    signal,
-  );
+  const candidate = { captured, existing, type };
+  const decision = await decideInTarget({ cluster, point, scenario }, key, candidate, signal);
   switch (decision.kind) {
     case 'create':
       return (await awaitOperator(replay, key, captured, signal)) ?? createIn(replay, desired, signal);
@@ -157,7 +160,7 @@ async function reconcileObject(
     case 'being-deleted':
       break;
   }
-  return beingDeleted(key, 'an object with this name', decision.existing, cluster.name);
+  return nameBeingDeleted(key, decision.existing, cluster.name);
 }
 
 /** @throws KubeError */
@@ -201,37 +204,8 @@ async function checkServiceAccount(
   const name = tokenServiceAccountOf(captured);
   const { namespace } = captured.metadata;
   if (name === undefined || namespace === undefined) return undefined;
-  const type = await cluster.typeFor({ apiVersion: 'v1', kind: 'ServiceAccount' }, signal);
-  const account = type && (await cluster.get(type, { namespace, name }, signal));
+  const account = await cluster.get(SERVICE_ACCOUNTS, { namespace, name }, signal);
   return account === undefined ? serviceAccountMissing(key, name, cluster.name) : undefined;
-}
-
-/** @throws KubeError */
-async function checkAndCreate(
-  replay: RestoreContext,
-  desired: DesiredObject,
-  signal: AbortSignal,
-): Promise<ApplyOutcome> {
-  const pruned = await checkPrunedFields(replay.target, desired, signal);
-  return pruned ?? create(replay, desired, signal);
-}
-
-/**
- * Creates an object that is believed to be absent, without a lookup. A rejection is inconclusive, because quotas and
- * webhooks run before the API server detects that the object already exists.
- * @returns undefined if a lookup is needed after all. @throws KubeError
- */
-async function createWithoutLookup(
-  replay: RestoreContext,
-  desired: DesiredObject,
-  signal: AbortSignal,
-): Promise<ApplyOutcome | undefined> {
-  try {
-    return await checkAndCreate(replay, desired, signal);
-  } catch (error) {
-    if (signal.aborted || !(error instanceof KubeError) || !OBJECT_REFUSALS.has(error.code)) throw error;
-    return undefined;
-  }
 }
 
 /** @throws KubeError */
@@ -242,7 +216,7 @@ async function createIn(
 ): Promise<ApplyOutcome> {
   const { namespace } = desired.captured.metadata;
   try {
-    return await checkAndCreate(replay, desired, signal);
+    return await create(replay, desired, signal);
   } catch (error) {
     if (signal.aborted || !(error instanceof KubeError) || namespace === undefined) throw error;
     if (error.code === 'AlreadyExists' || error.code === 'Invalid') throw error;
@@ -252,4 +226,48 @@ async function createIn(
     if (obstacle === undefined) throw error;
     return obstacle;
   }
+}
+
+/** Counted from the owner's creation. Operators start within seconds but create their objects sequentially. */
+const ACTIVE_OPERATOR_TIMEOUT = seconds(30);
+
+/**
+ * Waits for operators in the target to create the objects that they manage, and restores those objects if they do not.
+ * The timeout depends on whether the operator shows any activity, so that a missing operator cannot keep the
+ * application down.
+ * @param captured an object that does not exist in the target
+ * @returns undefined if it should be restored now
+ * @throws KubeError
+ */
+async function awaitOperator(
+  { target, point, operatorTimers: timers }: RestoreContext,
+  key: string,
+  captured: KubeObject,
+  signal: AbortSignal,
+): Promise<ApplyOutcome | undefined> {
+  const ownerKey = owningCustomResource(captured, point);
+  const owner = ownerKey === undefined ? undefined : parseRefKey(ownerKey);
+  if (timers === undefined || ownerKey === undefined || owner === undefined) return undefined;
+  // An object that is ordered before its owner is a dependency of that owner.
+  if (target.owners.ownedBefore(ownerKey).includes(key)) return undefined;
+  const { cluster } = target;
+  const live = await findOne(cluster, owner, owner, signal);
+  if (live === undefined || isUnsealable(live)) return undefined;
+  const timeout = isOperated(live, point.object(ownerKey))
+    ? ACTIVE_OPERATOR_TIMEOUT
+    : OPERATOR_STATUS_TIMEOUT;
+  if (timers.elapsed(ownerKey) >= timeout) return undefined;
+  const cause = `waiting for the operator of ${ownerKey} to create it in ${cluster.name}`;
+  const remedy = 'Antipode restores it if that does not happen soon';
+  return awaited(key, cause, remedy);
+}
+
+/** Whether a controller has written to a custom resource, or its status. */
+function isOperated(live: KubeObject, captured: KubeObject | undefined): boolean {
+  const restored = new Set(captured === undefined ? [] : normalize(captured).metadata.finalizers);
+  return (
+    hasOperatorStatus(live) ||
+    (live.metadata.finalizers ?? []).some((finalizer) => !restored.has(finalizer)) ||
+    fieldManagersOf(live).some((manager) => !isUserManager(manager))
+  );
 }

@@ -1,17 +1,23 @@
 /**
  * Prepares an object for writing to the target: normalises it, keeps the user's choices, adds Antipode's ownership
- * label, and rewrites its owner references to the uids in the target.
+ * label and the digest of its desired state, and rewrites its owner references to the uids in the target.
  */
+
+import { fieldsAt, numberAt, textAt } from '../../api/fields.ts';
 import type { KubeObject, OwnerReference } from '../../api/object.ts';
 import {
+  DESIRED_DIGEST_ANNOTATION,
   RECOVERY_POINT_ANNOTATION,
   SCENARIO_LABEL,
   SOURCE_UID_ANNOTATION,
   scenarioLabel,
 } from '../../api/ownership.ts';
+import { isStandby } from '../../domain/data/standby/annotation.ts';
 import { DATA_ANNOTATION, NOT_MOVED_ANNOTATION } from '../../domain/data/volumes/pvc-data-state.ts';
 import type { PointManifest } from '../../domain/objects/point-format/point.ts';
 import { withChoices } from '../objects/choices.ts';
+import { objectDigest } from '../objects/digest.ts';
+import { managedFieldsEntries } from '../objects/managed-fields.ts';
 
 /** An owner with its uid in the target. */
 export interface ResolvedOwner {
@@ -36,15 +42,13 @@ export function prepare(
 ): Prepared {
   const plain = withChoices(captured, isSourceRegion);
   const { ownerReferences: _, ...metadata } = plain.metadata;
-  const ownerReferences: OwnerReference[] = [];
-  const lostOwners: OwnerReference[] = [];
-  for (const resolved of owners) {
-    if (resolved.uid === undefined) lostOwners.push(resolved.owner);
-    else ownerReferences.push({ ...resolved.owner, uid: resolved.uid });
-  }
-  const { uid } = captured.metadata;
+  const ownerReferences = owners.flatMap(({ owner, uid }) => (uid === undefined ? [] : { ...owner, uid }));
+  const lostOwners = owners.flatMap(({ owner, uid }) => (uid === undefined ? owner : []));
+  const sourceUid = captured.metadata.uid;
   const { annotations } =
-    uid === undefined ? metadata : annotatedWith(metadata.annotations, SOURCE_UID_ANNOTATION, uid);
+    sourceUid === undefined
+      ? metadata
+      : annotatedWith(metadata.annotations, SOURCE_UID_ANNOTATION, sourceUid);
   const object = {
     ...plain,
     metadata: {
@@ -74,7 +78,7 @@ export function withDataNotes(object: KubeObject, existing: KubeObject): KubeObj
 const ANNOTATIONS_LIMIT_BYTES = 256 * 1024;
 
 /** Adds an annotation unless that would exceed the limit. Ownership depends only on the label, so this is safe. */
-export function annotatedWith(
+function annotatedWith(
   before: Readonly<Record<string, string>> | undefined,
   name: string,
   value: string,
@@ -85,4 +89,47 @@ export function annotatedWith(
     .reduce((sum, text) => sum + Buffer.byteLength(text), 0);
   if (bytes <= ANNOTATIONS_LIMIT_BYTES) return { annotations };
   return before === undefined ? {} : { annotations: before };
+}
+
+// Decides which objects a repeated restore leaves unchanged. Each restored object records the digest of its desired
+// state. While that digest is the same, later changes by an autoscaler, an administrator or a deployment are kept.
+
+/** @param object the complete object, as it will be written */
+export function withDesiredDigest(object: KubeObject): KubeObject {
+  const recorded = annotatedWith(
+    object.metadata.annotations,
+    DESIRED_DIGEST_ANNOTATION,
+    objectDigest(object),
+  );
+  return { ...object, metadata: { ...object.metadata, ...recorded } };
+}
+
+/** A standby object never matches, because it must be activated. @param wanted includes its digest annotation */
+export function isAsDesired(existing: KubeObject, wanted: KubeObject): boolean {
+  if (isStandby(existing)) return false;
+  const recorded = annotationOf(existing, DESIRED_DIGEST_ANNOTATION);
+  if (recorded !== undefined) return recorded === annotationOf(wanted, DESIRED_DIGEST_ANNOTATION);
+  // The object was written by the first release, or its annotations had no room for the digest.
+  return (
+    annotationOf(existing, RECOVERY_POINT_ANNOTATION) === annotationOf(wanted, RECOVERY_POINT_ANNOTATION) &&
+    objectDigest(existing) === objectDigest(wanted)
+  );
+}
+
+const annotationOf = ({ metadata }: KubeObject, name: string): string | undefined =>
+  metadata.annotations?.[name];
+
+/**
+ * Preserves a replica count that an autoscaler or administrator set in this region, because the workload may be under
+ * load. A count of zero is not preserved.
+ */
+export function withLiveReplicas(wanted: KubeObject, existing: KubeObject): KubeObject {
+  const { creationTimestamp = '' } = existing.metadata;
+  // Entries transferred from the source are older than this object, so they do not count.
+  const isScaled = managedFieldsEntries(existing).some(
+    (entry) => entry['subresource'] === 'scale' && (textAt(entry, 'time') ?? '') > creationTimestamp,
+  );
+  const replicas = numberAt(existing, 'spec', 'replicas') ?? 0;
+  if (!isScaled || replicas === 0 || isStandby(existing)) return wanted;
+  return { ...wanted, spec: { ...fieldsAt(wanted, 'spec'), replicas } };
 }

@@ -53,7 +53,7 @@ async function settle(
     },
     get: async () => left,
   });
-  const session = sessions({ tick: () => tick(0) }).of(point, cluster);
+  const session = sessions({ tick: () => tick(0) })(point, cluster);
   const replay = { ...session, point, scenario: shop, options: { conflicts }, log: silent };
   const key = `${captured.kind}/shop/web`;
   if (deleted !== undefined) session.recreating.set(key, { uid: deleted, note: '' });

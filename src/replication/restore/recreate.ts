@@ -9,11 +9,13 @@ import type { KubeObject } from '../../api/object.ts';
 import { kindOf } from '../../domain/objects/kinds.ts';
 import type { Cluster, Propagation } from '../../system/kube/cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
+import { PVCS } from '../../system/kube/resource-types.ts';
+import { orError } from '../../system/runtime/deadline.ts';
 import type { ApplyOutcome } from '../apply-outcome.ts';
 import { normalize } from '../objects/normalize.ts';
 import { awaitingDeletion, blockerFromError, unchangeable } from './blockers.ts';
-import type { DesiredObject, RestoreContext } from './context.ts';
 import { offerChoices } from './offer-choices.ts';
+import type { DesiredObject, RestoreContext } from './sessions.ts';
 
 export interface Unchangeable {
   readonly replay: RestoreContext;
@@ -66,8 +68,10 @@ export async function deleteForRecreate(
     return reported(
       `it is not deleted, because the PVC ${pvc} would be deleted with it: back up the data, then delete it there`,
     );
-  const refusal = await dryRunReplacement(conflict, signal);
-  if (refusal !== undefined) return refusal;
+  const create = (one: KubeObject) => cluster.create(one, signal, { dryRun: true });
+  const dryRun = await orError(offerChoices(cluster, conflict.object, create, signal), KubeError, signal);
+  // The API server runs all other checks before it detects the name conflict, so AlreadyExists is an acceptance.
+  if (dryRun instanceof KubeError && dryRun.code !== 'AlreadyExists') return blockerFromError(key, dryRun);
   return deleteExisting(conflict, propagation, signal);
 }
 
@@ -89,29 +93,10 @@ async function pvcOwnedBy(
   { metadata: { namespace, uid } }: KubeObject,
   signal: AbortSignal,
 ): Promise<string | undefined> {
-  const type = await cluster.typeFor({ apiVersion: 'v1', kind: 'PersistentVolumeClaim' }, signal);
-  if (type === undefined || namespace === undefined) return undefined;
-  const { items } = await cluster.list(type, { namespace }, signal);
+  if (namespace === undefined) return undefined;
+  const { items } = await cluster.list(PVCS, { namespace }, signal);
   const owned = items.find(({ metadata }) => metadata.ownerReferences?.some((owner) => owner.uid === uid));
   return owned?.metadata.name;
-}
-
-/**
- * Dry-runs the create. The API server runs all other checks before it detects the name conflict, so AlreadyExists
- * means that the replacement would be accepted.
- */
-async function dryRunReplacement(
-  { replay, desired, object }: Unchangeable,
-  signal: AbortSignal,
-): Promise<ApplyOutcome | undefined> {
-  try {
-    const { cluster } = replay.target;
-    await offerChoices(cluster, object, (one) => cluster.create(one, signal, { dryRun: true }), signal);
-  } catch (error) {
-    if (signal.aborted || !(error instanceof KubeError)) throw error;
-    return error.code === 'AlreadyExists' ? undefined : blockerFromError(desired.key, error);
-  }
-  return undefined;
 }
 
 /** @throws KubeError */

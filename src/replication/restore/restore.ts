@@ -3,16 +3,26 @@
  * orders them, and cluster-limits.ts limits the requests per cluster.
  */
 
+import { type KubeObject, objectKey } from '../../api/object.ts';
+import { isOurs } from '../../api/ownership.ts';
+import {
+  isIdentityPending,
+  requiresIdentity,
+  restoredStatus,
+  resumingAnnotations,
+} from '../../domain/data/operators/status-identity.ts';
 import { KubeError } from '../../system/kube/errors.ts';
+import { listOf } from '../../system/kube/requests.ts';
+import { PVCS } from '../../system/kube/resource-types.ts';
+import { orError } from '../../system/runtime/deadline.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';
 import type { ApplyOutcome } from '../apply-outcome.ts';
 import { writePrerequisites } from '../objects/object-order.ts';
-import { blockerFromError, type RestoreBlocker } from './blockers.ts';
-import type { RestoreContext } from './context.ts';
-import { describeDeniedPermission } from './denied-bindings.ts';
-import { restoreIdentity } from './identity.ts';
+import { applyStatus } from './apply-status.ts';
+import { blockerFromError, describeDeniedPermission, notServed, OBJECT_REFUSALS } from './blockers.ts';
 import { startIfManual } from './kubevirt.ts';
-import { OBJECT_REFUSALS, restoreObject } from './object.ts';
+import { restoreObject, withNote } from './object.ts';
+import type { RestoreContext } from './sessions.ts';
 import { transferEarly } from './transfer-fields.ts';
 
 /** Objects in progress per call: enough to saturate any cluster limit, and few enough to stop quickly. */
@@ -31,14 +41,15 @@ export async function restoreObjects(
     const before = await Promise.all((waits.get(key) ?? []).flatMap((other) => started.get(other) ?? []));
     signal.throwIfAborted();
     if (isStopped || before.some((outcome) => outcome?.kind !== 'applied')) return undefined;
-    try {
-      return await restoreOne(replay, key, signal);
-    } catch (error) {
-      // An abort comes from the caller, so it is not an outcome.
-      if (signal.aborted || !(error instanceof KubeError)) throw error;
-      isStopped ||= !OBJECT_REFUSALS.has(error.code);
-      return withoutPermission(replay, key, error) ?? blockerFromError(key, error);
-    }
+    const result = await orError(restoreOne(replay, key, signal), KubeError, signal);
+    if (!(result instanceof KubeError)) return result;
+    isStopped ||= !OBJECT_REFUSALS.has(result.code);
+    // Only a move continues without a permission in kube-system. A standby or a Restore reports the denial.
+    const note = replay.scenario.adoption && describeDeniedPermission(key, replay.point, result);
+    const object = replay.point.object(key);
+    return object === undefined || note === undefined
+      ? blockerFromError(key, result)
+      : { kind: 'applied', object, note };
   };
   // Prerequisites come earlier in `keys` and start first, so waiting for them cannot deadlock.
   const outcomes = await inParallel(keys, MAX_IN_PROGRESS, (key) => {
@@ -47,17 +58,6 @@ export async function restoreObjects(
     return outcome;
   });
   return outcomes.filter((outcome) => outcome !== undefined);
-}
-
-/** Only a move continues without a permission in kube-system. A standby or a Restore reports the denial. */
-function withoutPermission(
-  { point, scenario }: RestoreContext,
-  key: string,
-  error: KubeError,
-): ApplyOutcome | undefined {
-  const object = point.object(key);
-  const note = scenario.adoption && describeDeniedPermission(key, point, error);
-  return object === undefined || note === undefined ? undefined : { kind: 'applied', object, note };
 }
 
 /** @throws KubeError */
@@ -82,25 +82,50 @@ async function adoptEarlier(
   signal: AbortSignal,
 ): Promise<ApplyOutcome> {
   for (const owned of replay.target.owners.ownedBefore(key)) {
-    const blocker = await adopt(replay, owned, signal);
+    // It may have been deleted along with a recreated owner, perhaps just before the operator was killed, and nothing
+    // else would recreate it. A foreign dependent has already been reported.
+    const captured = replay.point.object(owned);
+    const outcome = captured && (await restoreObject(replay, owned, captured, signal));
     // Attribute the outcome to the owner, which is not complete yet. The message names the dependent.
-    if (blocker !== undefined) return { ...blocker, key };
+    if (outcome && outcome.kind !== 'applied' && outcome.kind !== 'foreign') return { ...outcome, key };
   }
   return owner;
 }
 
 /**
- * Restores an already processed dependent again. It may have been deleted along with a recreated owner, perhaps just
- * before the operator was killed, and nothing else would recreate it. A foreign dependent has already been reported.
- * @throws KubeError
+ * Writes the identity that an operator keeps in the status of a restored resource. See domain/status-identity.ts.
+ * Also resumes the operator. Idempotent.
+ * @throws KubeError, and leaves the resource paused, if an identity that the operator requires cannot be written
  */
-async function adopt(
-  replay: RestoreContext,
-  key: string,
+async function restoreIdentity(
+  { target: { cluster }, scenario, point }: RestoreContext,
+  captured: KubeObject,
+  outcome: ApplyOutcome,
   signal: AbortSignal,
-): Promise<RestoreBlocker | undefined> {
-  const captured = replay.point.object(key);
-  if (captured === undefined) return undefined;
-  const outcome = await restoreObject(replay, key, captured, signal);
-  return outcome.kind === 'applied' || outcome.kind === 'foreign' ? undefined : outcome;
+): Promise<ApplyOutcome> {
+  if (outcome.kind !== 'applied') return outcome;
+  const live = outcome.object;
+  if (!isIdentityPending(live) || !isOurs(live, scenario)) return outcome;
+  const type = await cluster.typeFor(live, signal);
+  if (type === undefined) return notServed(objectKey(live), live.apiVersion, cluster.name);
+  const { namespace } = live.metadata;
+  const pvcs = namespace === undefined ? [] : await listOf(cluster, PVCS, { namespace }, signal);
+  const status = restoredStatus(captured, live, point, pvcs);
+  const written =
+    status === undefined
+      ? live
+      : await applyStatus(cluster, live, status, signal).catch<KubeObject | string>((error: unknown) => {
+          if (!(error instanceof KubeError)) throw error;
+          // Without the subresource, the status is an ordinary field.
+          if (error.code === 'NotFound') return cluster.mergePatch(type, live.metadata, { status }, signal);
+          if (requiresIdentity(live) || (error.code !== 'Invalid' && error.code !== 'Forbidden')) throw error;
+          return `its identity could not be written to its status: ${error.message}`;
+        });
+  const isRefused = typeof written === 'string';
+  // If the operator has replaced the status meanwhile, this conflicts, and the next attempt writes it again.
+  const unchanged = !isRefused &&
+    requiresIdentity(live) && { resourceVersion: written.metadata.resourceVersion };
+  const metadata = { uid: live.metadata.uid, ...unchanged, annotations: resumingAnnotations(live) };
+  const object = await cluster.mergePatch(type, live.metadata, { metadata }, signal);
+  return withNote({ ...outcome, object }, isRefused ? written : undefined);
 }

@@ -56,10 +56,8 @@ export async function restoreFinishedJobs(
     namespaces.includes(metadata.namespace ?? ''),
   );
   const notes = await inParallel(jobs, PARALLEL, async (job) => {
-    const problem = await withSecondAttempt(
-      () => restoreFinished({ cluster, point, scenario }, job, signal),
-      signal,
-    ).catch((error: unknown) => {
+    const restore = () => restoreFinished({ cluster, point, scenario }, job, signal);
+    const problem = await withSecondAttempt(restore, signal).catch((error: unknown) => {
       if (!(error instanceof KubeError) || !REFUSALS.has(error.code)) throw error;
       return error.message;
     });
@@ -80,13 +78,9 @@ async function restoreFinished(
   signal: AbortSignal,
 ): Promise<string | undefined> {
   const existing = await cluster.get(JOBS, job.metadata, signal);
+  const unparked = { annotations: { [PARKED_ANNOTATION]: null } };
   const setSuspended = (suspend: boolean): Promise<KubeObject> =>
-    cluster.mergePatch(
-      JOBS,
-      job.metadata,
-      { metadata: { annotations: { [PARKED_ANNOTATION]: null } }, spec: { suspend } },
-      signal,
-    );
+    cluster.mergePatch(JOBS, job.metadata, { metadata: unparked, spec: { suspend } }, signal);
   if (existing === undefined) {
     const { object } = prepare(job, [], scenario, point.manifest);
     await cluster.create({ ...object, spec: { ...fieldsAt(object, 'spec'), suspend: true } }, signal);

@@ -59,7 +59,7 @@ test('one list covers many objects of a kind and namespace, for any number of ca
   const point = pointOf(...many);
   const absent = await Promise.all(
     many.map((object) =>
-      known.of(point, cluster).target.presence.isAbsent(objectKey(object), configMaps, object, signal),
+      known(point, cluster).target.presence.isAbsent(objectKey(object), configMaps, object, signal),
     ),
   );
   expect(absent).toEqual([false, true, true, true, true]);
@@ -68,7 +68,7 @@ test('one list covers many objects of a kind and namespace, for any number of ca
 
 test('an object written since the list is not treated as absent', async () => {
   const { cluster, known } = counting([]);
-  const { presence } = known.of(pointOf(...many), cluster).target;
+  const { presence } = known(pointOf(...many), cluster).target;
   const b = configMap('b');
   expect(await presence.isAbsent('ConfigMap/shop/b', configMaps, b, signal)).toBe(true);
   presence.invalidate('ConfigMap/shop/b');
@@ -78,11 +78,11 @@ test('an object written since the list is not treated as absent', async () => {
 test('cached target state expires, and is never shared between points', async () => {
   const { cluster, state, known } = counting([]);
   const [point, other] = [pointOf(...many), pointOf(...many)];
-  const { target } = known.of(point, cluster);
-  expect(known.of(point, cluster).target).toBe(target);
-  expect(known.of(other, cluster).target).not.toBe(target);
+  const { target } = known(point, cluster);
+  expect(known(point, cluster).target).toBe(target);
+  expect(known(other, cluster).target).not.toBe(target);
   state.now = seconds(30);
-  expect(known.of(point, cluster).target).not.toBe(target);
+  expect(known(point, cluster).target).not.toBe(target);
 });
 
 test('an owner is looked up once, and gets its new uid after it is recreated', async () => {
@@ -90,7 +90,7 @@ test('an owner is looked up once, and gets its new uid after it is recreated', a
   const child = anObject('ConfigMap', 'shop/child', { metadata: { ownerReferences: [owner] } });
   const parent = anObject('ConfigMap', 'shop/parent', { metadata: { uid: 'first' } });
   const { cluster, state, known } = counting([parent]);
-  const { owners } = known.of(pointOf(child), cluster).target;
+  const { owners } = known(pointOf(child), cluster).target;
   const found = await Promise.all([owners.of(child, signal), owners.of(child, signal)]);
   expect(found.flat().map(({ uid }) => uid)).toEqual(['first', 'first']);
   expect(state.gets).toBe(1);
@@ -103,10 +103,10 @@ test('an object that precedes its owner is tracked for later adoption', () => {
   const child = anObject('ConfigMap', 'shop/child', { metadata: { ownerReferences: [owner] } });
   const parent = configMap('parent');
   const { cluster, known } = counting([]);
-  const cycle = known.of(pointOf(child, parent), cluster).target.owners;
+  const cycle = known(pointOf(child, parent), cluster).target.owners;
   expect(cycle.ownedBefore('ConfigMap/shop/parent')).toEqual(['ConfigMap/shop/child']);
   expect(cycle.isStillToCome(child, owner)).toBe(true);
-  const usual = known.of(pointOf(parent, child), cluster).target.owners;
+  const usual = known(pointOf(parent, child), cluster).target.owners;
   expect(usual.ownedBefore('ConfigMap/shop/parent')).toEqual([]);
 });
 
@@ -130,7 +130,7 @@ test('PVC data sources are looked up once for all units of a point, and again af
       return region.cluster.discover(stop);
     },
   };
-  const provide = (key: string) => known.of(point, cluster).claims(creator).provide(key, signal);
+  const provide = (key: string) => known(point, cluster).claims(creator).provide(key, signal);
 
   await expect(provide(keys[0] ?? '')).rejects.toThrow('no answer');
   isUnreachable = false;

@@ -4,15 +4,20 @@
  * owners can disappear while an execution waits.
  */
 
+import type { KubeObject } from '../../api/object.ts';
 import { between, type Clock, type Millis, seconds, type Tick } from '../../domain/base/time.ts';
-import type { Cluster } from '../../system/kube/cluster.ts';
+import type { Cluster, ResourceType } from '../../system/kube/cluster.ts';
+import type { Log } from '../../system/runtime/log.ts';
+import type { RestoreOptions } from '../apply-outcome.ts';
 import type { OpenPoint } from '../engine.ts';
+import type { RestoringScenario } from '../scenario.ts';
 import { type PvcDataSources, pvcDataSources } from '../volumes/fill/pvc-data-sources.ts';
 import type { PointOwner } from '../volumes/kinds.ts';
+import type { PvcPreparer } from '../volumes/place/prepare-pvcs.ts';
 import { type SharedLists, sharedLists } from '../volumes/verify/shared-lists.ts';
 import { Target } from './target.ts';
 
-export interface Session {
+interface Session {
   readonly target: Target;
   /** The objects that were deleted for recreation, by key. The note is reported once one has been recreated. */
   readonly recreating: Map<string, { readonly uid: string; readonly note: string }>;
@@ -23,37 +28,27 @@ export interface Session {
   readonly lists: SharedLists;
 }
 
-export interface Sessions {
-  of(point: OpenPoint, cluster: Cluster): Session;
-}
-
 /** Long enough to cover an execution's bursts of requests, and short enough to notice manual changes. */
 const SESSION_TTL = seconds(30);
 
-interface CachedSession extends Session {
-  readonly since: Tick;
-}
-
-export function sessions(clock: Pick<Clock, 'tick'>): Sessions {
-  const points = new WeakMap<OpenPoint, WeakMap<Cluster, CachedSession>>();
-  return {
-    of: (point, cluster) => {
-      const clusters = points.getOrInsertComputed(point, () => new WeakMap());
-      const cached = clusters.get(cluster);
-      const now = clock.tick();
-      if (cached !== undefined && between(cached.since, now) < SESSION_TTL) return cached;
-      const recreating: Session['recreating'] = cached?.recreating ?? new Map();
-      const timers = cached?.operatorTimers ?? createOperatorTimers(clock);
-      const dataByCreator = new Map<string, PvcDataSources>();
-      const claims = (creator: PointOwner): PvcDataSources =>
-        dataByCreator.getOrInsertComputed(JSON.stringify(creator), () =>
-          pvcDataSources(point.manifest, creator, cluster),
-        );
-      const [target, lists] = [new Target(cluster, point), sharedLists(cluster, clock)];
-      const session = { target, recreating, operatorTimers: timers, claims, lists, since: now };
-      clusters.set(cluster, session);
-      return session;
-    },
+export function sessions(clock: Pick<Clock, 'tick'>): (point: OpenPoint, cluster: Cluster) => Session {
+  const points = new WeakMap<OpenPoint, WeakMap<Cluster, Session & { readonly since: Tick }>>();
+  return (point, cluster) => {
+    const clusters = points.getOrInsertComputed(point, () => new WeakMap());
+    const cached = clusters.get(cluster);
+    const now = clock.tick();
+    if (cached !== undefined && between(cached.since, now) < SESSION_TTL) return cached;
+    const recreating: Session['recreating'] = cached?.recreating ?? new Map();
+    const timers = cached?.operatorTimers ?? createOperatorTimers(clock);
+    const dataByCreator = new Map<string, PvcDataSources>();
+    const claims = (creator: PointOwner): PvcDataSources =>
+      dataByCreator.getOrInsertComputed(JSON.stringify(creator), () =>
+        pvcDataSources(point.manifest, creator, cluster),
+      );
+    const [target, lists] = [new Target(cluster, point), sharedLists(cluster, clock)];
+    const session = { target, recreating, operatorTimers: timers, claims, lists, since: now };
+    clusters.set(cluster, session);
+    return session;
   };
 }
 
@@ -73,4 +68,26 @@ function createOperatorTimers(clock: Pick<Clock, 'tick'>): OperatorTimers {
     begin: (key) => void since(key),
     elapsed: (key) => between(since(key), clock.tick()),
   };
+}
+
+/** The context of one restore of one point. */
+export interface RestoreContext
+  extends Pick<Session, 'target' | 'recreating'>,
+    Partial<Pick<Session, 'operatorTimers'>> {
+  readonly point: OpenPoint;
+  readonly scenario: RestoringScenario;
+  readonly options: RestoreOptions;
+  readonly log: Log;
+  /** Assigns data and volumes to PVCs. If absent, PVCs are written as captured. */
+  readonly volumes?: PvcPreparer;
+}
+
+/** An object that should exist in the target. */
+export interface DesiredObject {
+  readonly key: string;
+  /** The captured object, in the apiVersion that the target serves. */
+  readonly captured: KubeObject;
+  readonly type: ResourceType;
+  /** The apiVersion in the point. */
+  readonly capturedAs: string;
 }

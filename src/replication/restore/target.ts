@@ -2,13 +2,21 @@
  * The target cluster as seen by restores and preflights: its served kinds and versions, its namespaces, and lookups
  * that many objects share. Results are cached, and sessions.ts decides for how long.
  */
-
 import { arrayAt, textAt } from '../../api/fields.ts';
-import { groupOf, type KubeObject } from '../../api/object.ts';
+import {
+  groupOf,
+  isPresent,
+  type KubeObject,
+  type OwnerReference,
+  objectKey,
+  ownerKeys,
+  refKey,
+} from '../../api/object.ts';
 import { scenarioOf } from '../../api/ownership.ts';
 import { isCustom, kindOf } from '../../domain/objects/kinds.ts';
 import type { Cluster, ResourceType } from '../../system/kube/cluster.ts';
-import { CRDS } from '../../system/kube/resource-types.ts';
+import type { Key } from '../../system/kube/controller/reconciler.ts';
+import { CRDS, NAMESPACES } from '../../system/kube/resource-types.ts';
 import type { OpenPoint } from '../engine.ts';
 import { crdKeysByKind } from '../objects/crds.ts';
 import { Presence } from './absence-cache.ts';
@@ -20,7 +28,90 @@ import {
   type RestoreBlocker,
   versionNotServed,
 } from './blockers.ts';
-import { Owners } from './owner-references.ts';
+import type { ResolvedOwner } from './prepare.ts';
+
+/**
+ * Resolves the owners of restored objects to their uids in the target. Also tracks objects that are restored before an
+ * owner that depends on them, because their owner references must be written afterwards.
+ */
+class Owners {
+  readonly #cluster: Cluster;
+  readonly #point: OpenPoint;
+  /** By refKey of the owner. */
+  readonly #uids = new Map<string, Promise<string | undefined>>();
+  #earlyDependents: ReadonlyMap<string, readonly string[]> | undefined;
+
+  constructor(cluster: Cluster, point: OpenPoint) {
+    this.#cluster = cluster;
+    this.#point = point;
+  }
+
+  /** Returns an object's owners with their uids in the target. @throws KubeError */
+  async of(object: KubeObject, signal: AbortSignal): Promise<readonly ResolvedOwner[]> {
+    const owners = object.metadata.ownerReferences ?? [];
+    const { namespace } = object.metadata;
+    return Promise.all(
+      owners.map(async (owner) => ({ owner, uid: await this.#uidOf(owner, namespace, signal) })),
+    );
+  }
+
+  /** Records the uid that an object has in the target. */
+  learn(object: KubeObject): void {
+    this.#uids.set(objectKey(object), Promise.resolve(object.metadata.uid));
+  }
+
+  /** Returns the keys of this owner's dependents that precede it in the restore order. */
+  ownedBefore(key: string): readonly string[] {
+    this.#earlyDependents ??= earlyDependentsByOwner(this.#point);
+    return this.#earlyDependents.get(key) ?? [];
+  }
+
+  /** Whether the owner comes after the object in the restore order. */
+  isStillToCome(owned: KubeObject, owner: OwnerReference): boolean {
+    const key = objectKey(owned);
+    return ownerKeys(owned, owner).some((candidate) => this.ownedBefore(candidate).includes(key));
+  }
+
+  async #uidOf(
+    owner: OwnerReference,
+    namespace: string | undefined,
+    signal: AbortSignal,
+  ): Promise<string | undefined> {
+    const type = await this.#cluster.typeFor({ group: groupOf(owner.apiVersion), kind: owner.kind }, signal);
+    if (type === undefined) return undefined;
+    const key =
+      type.namespaced && namespace !== undefined ? { namespace, name: owner.name } : { name: owner.name };
+    const id = refKey({ group: type.group, kind: type.kind, ...key });
+    const cached = this.#uids.get(id);
+    const uid = cached === undefined ? undefined : await cached;
+    // An owner that was missing earlier may exist by now.
+    return uid ?? this.#fetchUid(id, type, key, signal);
+  }
+
+  #fetchUid(id: string, type: ResourceType, key: Key, signal: AbortSignal): Promise<string | undefined> {
+    const pending = this.#cluster.get(type, key, signal).then((found) =>
+      // Ignore a terminating owner, because its dependents would be garbage-collected with it.
+      found?.metadata.deletionTimestamp === undefined ? found?.metadata.uid : undefined,
+    );
+    this.#uids.set(id, pending);
+    pending.catch(() => this.#uids.delete(id));
+    return pending;
+  }
+}
+
+function earlyDependentsByOwner(point: OpenPoint): ReadonlyMap<string, readonly string[]> {
+  const order = point.manifest.units.flatMap(({ objects }) => objects);
+  const position = new Map(order.map((key, index) => [key, index]));
+  const dependents = new Map<string, string[]>();
+  for (const [index, key] of order.entries()) {
+    const object = point.object(key);
+    for (const owner of object?.metadata.ownerReferences ?? []) {
+      const later = object && ownerKeys(object, owner).find((id) => (position.get(id) ?? -1) > index);
+      if (later !== undefined) dependents.getOrInsert(later, []).push(key);
+    }
+  }
+  return dependents;
+}
 
 export type Served =
   /** `apiVersion` is the version to write. It differs from the captured one only if the two are interchangeable. */
@@ -48,8 +139,12 @@ export class Target {
   async serves(key: string, object: KubeObject, signal: AbortSignal): Promise<Served> {
     const found = await this.#typeOf(object, signal);
     if (found.kind === 'served') return found;
-    const what = `${object.apiVersion} ${object.kind}`;
-    return { kind: 'obstacle', obstacle: this.#unserved(key, what, object, found) };
+    const [what, { name }] = [`${object.apiVersion} ${object.kind}`, this.cluster];
+    const unserved =
+      found.kind === 'otherwise'
+        ? versionNotServed(key, object, found.apiVersion, name)
+        : notServed(key, what, name);
+    return { kind: 'obstacle', obstacle: this.defines(object) ? notServedYet(key, what, name) : unserved };
   }
 
   /** The unit of an object of the point. */
@@ -65,17 +160,12 @@ export class Target {
     const name = `${resource}.${group}`;
     const cached = this.#definitions.get(name);
     if (cached !== undefined) return cached;
-    const pending = this.#definition(name, signal).then(
-      (found) => found !== undefined && scenarioOf(found) === undefined,
-    );
+    const pending = this.cluster
+      .get(CRDS, { name }, signal)
+      .then((found) => found !== undefined && scenarioOf(found) === undefined);
     this.#definitions.set(name, pending);
     pending.catch(() => this.#definitions.delete(name));
     return pending;
-  }
-
-  async #definition(name: string, signal: AbortSignal): Promise<KubeObject | undefined> {
-    const type = await this.cluster.typeFor(CRDS, signal);
-    return type && this.cluster.get(type, { name }, signal);
   }
 
   /** Whether the point contains the CRD for the object's kind. */
@@ -88,9 +178,8 @@ export class Target {
   }
 
   /** Not cached. @throws KubeError */
-  async namespace(name: string, signal: AbortSignal): Promise<KubeObject | undefined> {
-    const type = await this.cluster.typeFor({ apiVersion: 'v1', kind: 'Namespace' }, signal);
-    return type && this.cluster.get(type, { name }, signal);
+  namespace(name: string, signal: AbortSignal): Promise<KubeObject | undefined> {
+    return this.cluster.get(NAMESPACES, { name }, signal);
   }
 
   /** Returns why nothing can be created in a namespace, or undefined if it is usable. */
@@ -100,22 +189,8 @@ export class Target {
     found: KubeObject | undefined,
   ): RestoreBlocker | undefined {
     if (found === undefined) return namespaceMissing(key, namespace, this.cluster.name);
-    return isTerminating(found)
-      ? beingDeleted(key, `namespace ${namespace}`, found, this.cluster.name)
-      : undefined;
-  }
-
-  #unserved(
-    key: string,
-    what: string,
-    object: KubeObject,
-    found: Exclude<ServedType, { kind: 'served' }>,
-  ): RestoreBlocker {
-    const { name } = this.cluster;
-    if (this.defines(object)) return notServedYet(key, what, name);
-    return found.kind === 'otherwise'
-      ? versionNotServed(key, object, found.apiVersion, name)
-      : notServed(key, what, name);
+    const isTerminating = !isPresent(found) || textAt(found, 'status', 'phase') === 'Terminating';
+    return isTerminating ? beingDeleted(key, `namespace ${namespace}`, found, this.cluster.name) : undefined;
   }
 
   /** Concurrent callers share one lookup, because each unserved kind makes the client repeat API discovery. */
@@ -130,13 +205,6 @@ export class Target {
     pending.then(({ kind }) => kind === 'served' || forget(), forget);
     return pending;
   }
-}
-
-function isTerminating(namespace: KubeObject): boolean {
-  return (
-    namespace.metadata.deletionTimestamp !== undefined ||
-    textAt(namespace, 'status', 'phase') === 'Terminating'
-  );
 }
 
 type ServedType =
@@ -169,8 +237,7 @@ async function differsByNameOnly(
   { group, resource }: ResourceType,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const type = await cluster.typeFor(CRDS, signal);
-  const crd = type && (await cluster.get(type, { name: `${resource}.${group}` }, signal));
+  const crd = await cluster.get(CRDS, { name: `${resource}.${group}` }, signal);
   if (crd === undefined) return false;
   const version = apiVersion.slice(group.length + 1);
   const isKnown = arrayAt(crd, 'spec', 'versions').some((candidate) => textAt(candidate, 'name') === version);

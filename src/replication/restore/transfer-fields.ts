@@ -7,15 +7,15 @@ import { groupOf, type KubeObject, objectKey } from '../../api/object.ts';
 import { isCustom, kindOf } from '../../domain/objects/kinds.ts';
 import type { ResourceType } from '../../system/kube/cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
+import { MAX_PARALLEL_REQUESTS } from '../../system/kube/requests.ts';
 import { withSecondAttempt } from '../../system/request-outcome.ts';
+import { orError } from '../../system/runtime/deadline.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';
 import type { OpenPoint } from '../engine.ts';
 import { transferredManagedFields } from '../objects/field-ownership.ts';
-import type { RestoreContext } from './context.ts';
+import type { RestoreContext } from './sessions.ts';
 import type { Target } from './target.ts';
 
-/** The maximum number of concurrent lists, and of concurrent writes per list. */
-const PARALLEL = 8;
 /** The maximum number of attempts when the object's controller writes it concurrently. */
 const MAX_ATTEMPTS = 5;
 
@@ -35,8 +35,8 @@ export async function transferEarly(
 ): Promise<void> {
   if (!['Secret', 'ConfigMap'].includes(kindOf(restored.found))) return;
   if (!point.manifest.objects.some(({ apiVersion }) => isCustom(groupOf(apiVersion)))) return;
-  const type = await typeOf([restored.captured], target, signal);
-  if (type !== undefined) await handOverOne(restored, type, target, signal);
+  const served = await target.serves(objectKey(restored.captured), restored.captured, signal);
+  if (served.kind === 'served') await handOverOne(restored, served.type, target, signal);
 }
 
 /** See Restorer.transferFields. @throws the reason of `signal` */
@@ -47,35 +47,26 @@ export async function transferFields(
 ): Promise<readonly string[]> {
   const problems: string[] = [];
   const forEach = <Item>(items: readonly Item[], work: (item: Item) => Promise<void>) =>
-    inParallel(items, PARALLEL, async (item) => {
-      try {
-        await withSecondAttempt(() => work(item), signal);
-      } catch (error) {
-        if (signal.aborted || !(error instanceof KubeError)) throw error;
-        problems.push(error.message);
-      }
+    inParallel(items, MAX_PARALLEL_REQUESTS, async (item) => {
+      const error = await orError(
+        withSecondAttempt(() => work(item), signal),
+        KubeError,
+        signal,
+      );
+      if (error !== undefined) problems.push(error.message);
     });
   const objects = point.manifest.objects.flatMap(({ key }) => point.object(key) ?? []);
   const parts = Map.groupBy(objects, ({ apiVersion, kind, metadata: { namespace } }) =>
     JSON.stringify([apiVersion, kind, namespace]),
   );
   await forEach([...parts.values()], async (part) => {
-    const type = await typeOf(part, target, signal);
-    if (type === undefined) return;
+    const served = part[0] && (await target.serves(objectKey(part[0]), part[0], signal));
+    if (served?.kind !== 'served') return;
+    const { type } = served;
     const restored = await restoredOf(part, type, target, signal);
     await forEach(restored, (pair) => handOverOne(pair, type, target, signal));
   });
   return problems;
-}
-
-/** @param part objects of one kind. @throws KubeError */
-async function typeOf(
-  [first]: readonly KubeObject[],
-  target: Target,
-  signal: AbortSignal,
-): Promise<ResourceType | undefined> {
-  const served = first && (await target.serves(objectKey(first), first, signal));
-  return served?.kind === 'served' ? served.type : undefined;
 }
 
 /** Pairs captured objects with their live copies. @param part objects of one kind and namespace. @throws KubeError */
@@ -91,7 +82,9 @@ async function restoredOf(
   // Cluster-scoped kinds can have very many unrelated objects, so get those by name.
   const items =
     namespace === undefined
-      ? await inParallel([...byName.keys()], PARALLEL, (name) => cluster.get(type, { name }, signal))
+      ? await inParallel([...byName.keys()], MAX_PARALLEL_REQUESTS, (name) =>
+          cluster.get(type, { name }, signal),
+        )
       : (await cluster.list(type, { namespace, keep }, signal)).items;
   return items.flatMap((found) => {
     const captured = byName.get(found?.metadata.name ?? '');

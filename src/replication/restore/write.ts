@@ -6,9 +6,8 @@
  * decided again. An owned object is force-applied with its uid as a precondition, so that a replacement with the same
  * name is rejected.
  */
-
-import { definedFields, fieldsAt, pick } from '../../api/fields.ts';
-import type { KubeObject, OwnerReference } from '../../api/object.ts';
+import { definedFields, fieldsAt, isFields, pick } from '../../api/fields.ts';
+import { groupOf, type KubeObject, type OwnerReference } from '../../api/object.ts';
 import {
   FIELD_MANAGER,
   isOurs,
@@ -16,26 +15,37 @@ import {
   SCENARIO_LABEL,
   scenarioLabel,
 } from '../../api/ownership.ts';
+import { firstFew } from '../../domain/base/first-few.ts';
 import { workloadsOwnedBy } from '../../domain/data/operators/operator-managed.ts';
 import { withPendingIdentity } from '../../domain/data/operators/status-identity.ts';
 import { STANDBY_ANNOTATION } from '../../domain/data/standby/annotation.ts';
 import { revert } from '../../domain/data/standby/inert.ts';
-import { type Cluster, type ResourceType } from '../../system/kube/cluster.ts';
+import { isCustom } from '../../domain/objects/kinds.ts';
+import type { Cluster, ResourceType } from '../../system/kube/cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
+import { withSecondAttempt } from '../../system/request-outcome.ts';
+import { orError } from '../../system/runtime/deadline.ts';
 import type { ApplyOutcome } from '../apply-outcome.ts';
 import { droppedChoices } from '../objects/choices.ts';
+import { omit } from '../objects/editing.ts';
 import { reclaimedManagedFields } from '../objects/field-ownership.ts';
 import { normalizeWithoutOwners } from '../objects/normalize.ts';
-import { type ScenarioName } from '../scenario.ts';
+import type { ScenarioName } from '../scenario.ts';
 import type { PreparedPvc } from '../volumes/methods/method.ts';
-import { isAsDesired, withDesiredDigest, withLiveReplicas } from './as-desired.ts';
-import { notProvided } from './blockers.ts';
-import type { DesiredObject, RestoreContext } from './context.ts';
+import { fieldsPruned, notProvided, type RestoreBlocker } from './blockers.ts';
+import { mergePatchTo, takeOverPatch } from './existing-object.ts';
 import { offerChoices } from './offer-choices.ts';
-import { type Prepared, prepare, withDataNotes } from './prepare.ts';
+import {
+  isAsDesired,
+  type Prepared,
+  prepare,
+  withDataNotes,
+  withDesiredDigest,
+  withLiveReplicas,
+} from './prepare.ts';
 import { deleteForRecreate } from './recreate.ts';
-import { mergePatchTo, takeOverPatch } from './replacement-patch.ts';
 import { skipMissedRuns } from './run-once.ts';
+import type { DesiredObject, RestoreContext } from './sessions.ts';
 import { STANDBY_DIGEST_ANNOTATION } from './standby/desired.ts';
 import type { Target } from './target.ts';
 
@@ -45,17 +55,14 @@ export async function create(
   desired: DesiredObject,
   signal: AbortSignal,
 ): Promise<ApplyOutcome> {
+  const pruned = await checkPrunedFields(replay.target, desired, signal);
+  if (pruned !== undefined) return pruned;
   const plan = await prepared(replay, desired, undefined, signal);
   const missing = await plan.provide?.(signal);
   if (missing !== undefined) return notProvided(desired.key, missing);
   replay.target.presence.invalidate(desired.key);
   const { cluster } = replay.target;
-  const created = await offerChoices(
-    cluster,
-    plan.object,
-    (object) => cluster.create(object, signal),
-    signal,
-  );
+  const created = await offerChoices(cluster, plan.object, (one) => cluster.create(one, signal), signal);
   const outcome = applied(replay, desired, created, plan);
   replay.recreating.delete(desired.key);
   return outcome;
@@ -80,11 +87,8 @@ export async function update(
   const object = withDataNotes(withLiveReplicas(plan.object, existing), existing);
   const apply = (candidate: KubeObject): Promise<KubeObject> =>
     cluster.apply(boundTo(candidate, existing), { fieldManager: FIELD_MANAGER, force: true }, signal);
-  return overwrite(
-    { replay, desired, existing, plan },
-    () => offerChoices(cluster, object, apply, signal),
-    signal,
-  );
+  const write = (): Promise<KubeObject> => offerChoices(cluster, object, apply, signal);
+  return overwrite({ replay, desired, existing, plan }, write, signal);
 }
 
 /**
@@ -259,17 +263,14 @@ export async function complement(
 ): Promise<ApplyOutcome> {
   const { cluster } = replay.target;
   const wanted = boundTo(normalizeWithoutOwners(desired.captured), existing);
-  try {
-    const changed = await cluster.apply(wanted, { fieldManager: FIELD_MANAGER }, signal);
-    return applied(replay, desired, changed, { lostOwners: [] });
-  } catch (error) {
-    if (!(error instanceof KubeError && error.code === 'Conflict')) throw error;
-    return {
-      kind: 'applied',
-      object: existing,
-      note: `already exists and is used unchanged: ${error.message}`,
-    };
-  }
+  const changed = await orError(cluster.apply(wanted, { fieldManager: FIELD_MANAGER }, signal), KubeError);
+  if (!(changed instanceof KubeError)) return applied(replay, desired, changed, { lostOwners: [] });
+  if (changed.code !== 'Conflict') throw changed;
+  return {
+    kind: 'applied',
+    object: existing,
+    note: `already exists and is used unchanged: ${changed.message}`,
+  };
 }
 
 function boundTo(object: KubeObject, existing: KubeObject): KubeObject {
@@ -305,4 +306,50 @@ function applied(
 function withoutOwners({ kind, metadata }: KubeObject, lost: readonly OwnerReference[]): string {
   const names = lost.map((owner) => `${owner.kind} ${owner.name}`).join(', ');
   return `${kind} ${metadata.name} was restored without its owner ${names}, which is not in the target`;
+}
+
+// Checks that a CRD already installed in the target preserves all fields of a custom resource. A CRD from another
+// release silently prunes unknown fields, which might go unnoticed until, say, a configured backup is missing. Such
+// objects are therefore dry-run before they are created.
+
+const MAX_LISTED_FIELDS = 5;
+
+/**
+ * Sends requests only for custom resources.
+ * @returns undefined if no field would be pruned, or if the dry run fails
+ * @throws KubeError
+ */
+export async function checkPrunedFields(
+  target: Target,
+  { key, captured, type }: Pick<DesiredObject, 'key' | 'captured' | 'type'>,
+  signal: AbortSignal,
+): Promise<RestoreBlocker | undefined> {
+  if (!isCustom(groupOf(captured.apiVersion))) return undefined;
+  if (!(await target.hasOwnCrd(type, signal))) return undefined;
+  const sent = normalizeWithoutOwners(captured);
+  const dryRun = withSecondAttempt(() => target.cluster.create(sent, signal, { dryRun: true }), signal);
+  const kept = await orError(dryRun, KubeError, signal);
+  // The real request will get the same error, or the object already exists.
+  if (kept instanceof KubeError) return undefined;
+  const lost = missingIn(omit(kept, ENVELOPE_FIELDS), omit(sent, ENVELOPE_FIELDS), '');
+  return lost.length === 0
+    ? undefined
+    : fieldsPruned(key, firstFew(lost, MAX_LISTED_FIELDS), target.cluster.name);
+}
+
+const ENVELOPE_FIELDS: readonly string[] = ['apiVersion', 'kind', 'metadata', 'status'];
+
+/** Returns the paths in `sent` that `kept` lacks. A changed value counts as normalised, not as lost. */
+export function missingIn(kept: unknown, sent: unknown, path: string): readonly string[] {
+  // A null is equivalent to an absent field.
+  if (sent === null || sent === undefined) return [];
+  if (kept === undefined) return [path];
+  if (Array.isArray(sent))
+    return Array.isArray(kept) && kept.length === sent.length
+      ? sent.flatMap((item, index) => missingIn(kept[index], item, `${path}[${index}]`))
+      : [];
+  if (!isFields(sent) || !isFields(kept)) return [];
+  return Object.entries(sent).flatMap(([name, value]) =>
+    missingIn(kept[name], value, path === '' ? name : `${path}.${name}`),
+  );
 }

@@ -3,16 +3,67 @@
  * been current. mirror.ts decides which kinds are mirrored.
  */
 
+import { at } from '../../api/fields.ts';
 import type { KubeObject, ObjectRef } from '../../api/object.ts';
 import { memoize } from '../../domain/base/memoize.ts';
-import { between, type Millis, type Tick } from '../../domain/base/time.ts';
+import { between, type Clock, type Millis, type Tick, tick } from '../../domain/base/time.ts';
+import { claimNamesOf } from '../../domain/objects/pod-template.ts';
 import type { Cluster, Informer, ResourceType } from '../../system/kube/cluster.ts';
-import type { Key } from '../../system/kube/controller/reconciler.ts';
+import { type Key, keyText } from '../../system/kube/controller/reconciler.ts';
+import { compareVersions, isAtMost } from '../../system/kube/resource-version.ts';
 import { type Size, SizeTally, sizeOf } from '../../system/memory/object-size.ts';
 import { exceeds } from '../../system/memory/size-limits.ts';
-import { caughtUpAt, isSameVersionSequence, type Mark } from './mirror-marks.ts';
-import type { PvcUse } from './pvc-use.ts';
 import { compactSourceObject, type SourceList } from './reader.ts';
+
+// Determines how current a mirror is.
+//
+// A mark is one small consistent read of the source. It shows that nothing newer than `version` had been written at
+// `at`, a time on our own clock just before the request. A watch that has reached `version` has therefore delivered
+// everything written before `at`. Nothing else shows freshness: a quiet watch, an open connection or a late event says
+// nothing about the present. An API server that has lost its etcd cannot answer a mark.
+//
+//     mark (at, 310)          bookmark 314                now
+//         |----------------------->|------------------------|
+//         '-- everything written before `at` has been received: current as of `at`
+
+export interface Mark {
+  readonly at: Tick;
+  /** The source's resourceVersion at that time. */
+  readonly version: string;
+}
+
+/** At ten-second intervals this covers more than twenty minutes. Watches get a bookmark about every minute. */
+const MAX_MARKS = 128;
+
+/**
+ * @param marks oldest first
+ * @returns undefined if the source's resource version decreased. Its etcd was then replaced or restored, and all
+ *   cached data is invalid.
+ */
+export function withMark(marks: readonly Mark[], next: Mark): readonly Mark[] | undefined {
+  const last = marks.at(-1);
+  const order = last === undefined ? 0 : compareVersions(last.version, next.version);
+  if (order === undefined || order > 0) return undefined;
+  return [...marks, next].slice(-MAX_MARKS);
+}
+
+/**
+ * The latest moment as of which a watch at `position` has delivered everything;
+ * undefined when no mark is old enough.
+ */
+export function caughtUpAt(marks: readonly Mark[], position: string): Tick | undefined {
+  return marks.findLast(({ version }) => isAtMost(version, position))?.at;
+}
+
+/**
+ * Whether a kind's resource versions come from the same sequence as the marks. Kinds on an aggregated server or a
+ * separate etcd have unrelated versions, which shows when they do not fall between two marks.
+ * @param before a mark taken before the kind was first listed
+ * @param position the kind's version before the mark `after` was taken
+ */
+export function isSameVersionSequence(before: Mark, position: string, after: Mark): boolean {
+  return isAtMost(before.version, position) && isAtMost(position, after.version);
+}
 
 /** Short-lived namespaces would otherwise be remembered without limit. */
 const MAX_SKIPPED = 10_000;
@@ -53,7 +104,7 @@ export interface MirroredKind {
 
 export interface WatchOptions {
   /** For the objects of one namespace, which can grow at any time between two captures. */
-  readonly limit: Size | undefined;
+  readonly limit: Size;
   readonly watchTimeout: Millis | undefined;
   /** Only for Pods. */
   readonly pvcUse: PvcUse | undefined;
@@ -78,9 +129,8 @@ export function startKind(
   const transform = (object: KubeObject): KubeObject => {
     pvcUse?.record(object);
     const compact = compactSourceObject(object);
-    if (limit === undefined) return compact;
     const { namespace = '', name } = object.metadata;
-    const tally = sizes.getOrInsert(namespace, new SizeTally());
+    const tally = sizes.getOrInsertComputed(namespace, () => new SizeTally());
     tally.set(name, sizeOf(compact));
     if (exceeds(tally, limit)) {
       oversized ??= namespace;
@@ -110,12 +160,8 @@ export function startKind(
 
 /** Whether `has` includes all of `wanted`. */
 export function coversAll(has: Coverage, wanted: Coverage): boolean {
-  const names = has.everything || (!wanted.everything && isSubset(wanted.names, has.names));
-  return names && isSubset(wanted.namespaces, has.namespaces);
-}
-
-function isSubset(part: ReadonlySet<string>, whole: ReadonlySet<string>): boolean {
-  return [...part].every((member) => whole.has(member));
+  const names = has.everything || (!wanted.everything && wanted.names.isSubsetOf(has.names));
+  return names && wanted.namespaces.isSubsetOf(has.namespaces);
 }
 
 export function covers({ everything, names, namespaces }: Coverage, { namespace, name }: ReadScope): boolean {
@@ -149,10 +195,6 @@ export function currentAsOf(
 export function contentOf(kind: MirroredKind, namespace: string | undefined): readonly KubeObject[] {
   const all = kind.informer.list();
   return namespace === undefined ? all : (byNamespace(all).get(namespace) ?? NOTHING);
-}
-
-export function objectOf(kind: MirroredKind, key: Key): KubeObject | undefined {
-  return kind.informer.get(key);
 }
 
 const NOTHING: readonly KubeObject[] = [];
@@ -199,3 +241,36 @@ function versionOf(object: KubeObject): unknown {
 
 export const isFresh = (currentAt: Tick | undefined, now: Tick, freshness: Millis): currentAt is Tick =>
   currentAt !== undefined && between(currentAt, now) <= freshness;
+
+const MAX_PVCS = 20_000;
+
+/**
+ * Remembers when the watch of Pods last saw each PVC in a Pod. A list would miss a Pod that came and went.
+ */
+export class PvcUse {
+  readonly #clock: Pick<Clock, 'tick'>;
+  readonly #seenAt = new Map<string, Tick>();
+  #knownSince = tick(Number.POSITIVE_INFINITY);
+
+  constructor(clock: Pick<Clock, 'tick'>) {
+    this.#clock = clock;
+  }
+
+  /** Call it whenever events may have been missed. Any PVC may have been used until now. */
+  reset(): void {
+    this.#seenAt.clear();
+    this.#knownSince = this.#clock.tick();
+  }
+
+  /** Call it for every event, including deletions. */
+  record(pod: KubeObject): void {
+    if (this.#seenAt.size >= MAX_PVCS) this.reset();
+    for (const name of claimNamesOf(at(pod, 'spec')))
+      this.#seenAt.set(keyText({ ...pod.metadata, name }), this.#clock.tick());
+  }
+
+  /** No Pod with this PVC has been created, changed or deleted since the result. */
+  quietSince(pvc: Key): Tick {
+    return this.#seenAt.get(keyText(pvc)) ?? this.#knownSince;
+  }
+}

@@ -5,14 +5,12 @@
 import type { KubeObject } from '../../api/object.ts';
 import type { Clock, Millis, Tick } from '../../domain/base/time.ts';
 import { kindName } from '../../domain/objects/kinds.ts';
-import type { ResourceType } from '../../system/kube/cluster.ts';
-import type { Key } from '../../system/kube/controller/reconciler.ts';
+import { MAX_PARALLEL_REQUESTS } from '../../system/kube/requests.ts';
 import type { SizeBudget } from '../../system/memory/size-limits.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';
-import { getFrom, listFrom } from './direct-reader.ts';
 import type { Mirror } from './mirror.ts';
-import { areSame, check, contentOf, isFresh, objectOf, type ReadScope } from './mirror-kind.ts';
-import type { Kinds, SourceList, SourceReader } from './reader.ts';
+import { areSame, check, contentOf, isFresh, type ReadScope } from './mirror-kind.ts';
+import { getFrom, type Kinds, listFrom, type SourceList, type SourceReader } from './reader.ts';
 
 /** One read and its result. */
 export interface Read extends ReadScope {
@@ -34,103 +32,74 @@ export interface ReaderOptions {
   readonly notBefore?: Tick | undefined;
   readonly clock: Clock;
   /** Counts every object that is read. A read throws ScenarioTooLargeError once it is exceeded. */
-  readonly budget?: SizeBudget | undefined;
+  readonly budget?: SizeBudget;
 }
-
-/** The maximum number of concurrent requests, the same as for a capture. */
-const PARALLEL = 8;
 
 /** @throws KubeError */
 export async function mirrorReader(
   mirror: Mirror,
-  options: ReaderOptions,
+  { freshness, notBefore, clock, budget }: ReaderOptions,
   signal: AbortSignal,
 ): Promise<MirrorReader> {
-  const { kinds, asOf } = await mirror.servedKinds(options.freshness, signal);
-  const state: ReaderState = { ...options, mirror, requests: new Map(), reads: new Map(), asOf };
-  return {
-    kinds,
-    list: (type, namespace, listSignal) =>
-      once(state, { type, namespace, name: undefined }, () => list(state, type, namespace, listSignal)),
-    get: async (type, key, getSignal) => {
-      const part = { type, namespace: key.namespace, name: key.name };
-      const result = await once(state, part, () => get(state, type, key, getSignal));
-      return result.items[0];
-    },
-    asOf: () => state.asOf,
-    reads: () => [...state.reads.values()],
+  const served = await mirror.servedKinds(freshness, signal);
+  let { asOf } = served;
+  const requests = new Map<string, Promise<SourceList>>();
+  const reads = new Map<string, Read>();
+  const notLaterThan = (moment: Tick): void => {
+    if (moment < asOf) asOf = moment;
   };
-}
 
-interface ReaderState extends ReaderOptions {
-  readonly mirror: Mirror;
-  readonly requests: Map<string, Promise<SourceList>>;
-  readonly reads: Map<string, Read>;
-  asOf: Tick;
+  /** Reads each part only once, so that one capture sees a consistent result. */
+  const once = (part: ReadScope, read: () => Promise<SourceList>): Promise<SourceList> =>
+    requests.getOrInsertComputed(partKey(part), async () => {
+      const result = await read();
+      for (const object of result.items) budget?.add(object);
+      reads.set(partKey(part), { ...part, found: result.items });
+      return result;
+    });
+
+  const list: SourceReader['list'] = async (type, namespace, listSignal) => {
+    const kind = mirror.kind({ type, namespace, name: undefined }, notBefore);
+    const currentAt = kind && mirror.currentAsOf(kind, namespace);
+    const position = kind?.informer.position();
+    const now = clock.tick();
+    if (kind !== undefined && position !== undefined && isFresh(currentAt, now, freshness)) {
+      notLaterThan(currentAt);
+      return { items: contentOf(kind, namespace), resourceVersion: position };
+    }
+    const listed = await listFrom(mirror.cluster, type, namespace, listSignal, budget);
+    notLaterThan(now);
+    return kind === undefined ? listed : check(kind, namespace, listed, now);
+  };
+
+  const get: SourceReader['get'] = async (type, key, getSignal) => {
+    const kind = mirror.kind({ type, namespace: key.namespace, name: key.name });
+    const currentAt = kind && mirror.currentAsOf(kind, key.namespace);
+    const now = clock.tick();
+    const isCached = kind !== undefined && isFresh(currentAt, now, freshness);
+    const object = isCached ? kind.informer.get(key) : await getFrom(mirror.cluster, type, key, getSignal);
+    notLaterThan(isCached ? currentAt : now);
+    return object;
+  };
+
+  return {
+    kinds: served.kinds,
+    list: (type, namespace, listSignal) =>
+      once({ type, namespace, name: undefined }, () => list(type, namespace, listSignal)),
+    get: async (type, key, getSignal) => {
+      const { items } = await once({ type, namespace: key.namespace, name: key.name }, async () => {
+        const object = await get(type, key, getSignal);
+        return { items: object === undefined ? [] : [object], resourceVersion: '' };
+      });
+      return items[0];
+    },
+    asOf: () => asOf,
+    reads: () => [...reads.values()],
+  };
 }
 
 export const partKey = ({ type, namespace = '', name = '' }: ReadScope): string =>
   `${kindName(type.group, type.kind)} ${namespace} ${name}`;
-
-/** Reads each part only once, so that one capture sees a consistent result. */
-function once(state: ReaderState, part: ReadScope, read: () => Promise<SourceList>): Promise<SourceList> {
-  const key = partKey(part);
-  return state.requests.getOrInsertComputed(key, async () => {
-    const result = await read();
-    for (const object of result.items) state.budget?.add(object);
-    state.reads.set(key, { ...part, found: result.items });
-    return result;
-  });
-}
-
-async function list(
-  state: ReaderState,
-  type: ResourceType,
-  namespace: string | undefined,
-  signal: AbortSignal,
-): Promise<SourceList> {
-  const { mirror, clock, freshness } = state;
-  const kind = mirror.kind({ type, namespace, name: undefined }, state.notBefore);
-  const currentAt = kind && mirror.currentAsOf(kind, namespace);
-  const position = kind?.informer.position();
-  if (kind !== undefined && position !== undefined && isFresh(currentAt, clock.tick(), freshness)) {
-    notLaterThan(state, currentAt);
-    return { items: contentOf(kind, namespace), resourceVersion: position };
-  }
-  const before = clock.tick();
-  const listed = await listFrom(mirror.cluster, type, namespace, signal, state.budget);
-  notLaterThan(state, before);
-  return kind === undefined ? listed : check(kind, namespace, listed, before);
-}
-
-/** Returns a list of one object or none. */
-async function get(
-  state: ReaderState,
-  type: ResourceType,
-  key: Key,
-  signal: AbortSignal,
-): Promise<SourceList> {
-  const { mirror, clock, freshness } = state;
-  const kind = mirror.kind({ type, namespace: key.namespace, name: key.name });
-  const currentAt = kind && mirror.currentAsOf(kind, key.namespace);
-  if (kind !== undefined && isFresh(currentAt, clock.tick(), freshness)) {
-    notLaterThan(state, currentAt);
-    return single(objectOf(kind, key));
-  }
-  const before = clock.tick();
-  const object = await getFrom(mirror.cluster, type, key, signal);
-  notLaterThan(state, before);
-  return single(object);
-}
-
-const single = (object: KubeObject | undefined): SourceList => ({
-  items: object === undefined ? [] : [object],
-  resourceVersion: '',
-});
-
-function notLaterThan(state: ReaderState, moment: Tick): void {
-  if (moment < state.asOf) state.asOf = moment;
-}
 
 /** Repeats earlier reads and reports whether all results are unchanged. @throws KubeError */
 export async function areUnchanged(
@@ -138,7 +107,7 @@ export async function areUnchanged(
   reader: SourceReader,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const same = await inParallel(reads, PARALLEL, async ({ type, namespace, name, found }) => {
+  const same = await inParallel(reads, MAX_PARALLEL_REQUESTS, async ({ type, namespace, name, found }) => {
     if (name === undefined) return areSame(found, (await reader.list(type, namespace, signal)).items);
     const object = await reader.get(type, namespace === undefined ? { name } : { namespace, name }, signal);
     return areSame(found, object === undefined ? [] : [object]);

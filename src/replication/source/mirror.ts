@@ -26,19 +26,20 @@ import type { Size } from '../../system/memory/object-size.ts';
 import type { Log } from '../../system/runtime/log.ts';
 import {
   type Coverage,
+  caughtUpAt,
   checkHistory,
   contentOf,
   covers,
   coversAll,
   currentAsOf,
+  type Mark,
   type MirroredKind,
+  PvcUse,
   type ReadScope,
   startKind,
+  withMark,
 } from './mirror-kind.ts';
-import { caughtUpAt, type Mark, withMark } from './mirror-marks.ts';
-import { PvcUse } from './pvc-use.ts';
-import { discoverKinds, type Kinds } from './reader.ts';
-import { checkStarted } from './server-ready.ts';
+import { checkStarted, discoverKinds, type Kinds } from './reader.ts';
 
 /**
  * The interval between marks. Bookmarks arrive every minute with versions up to five seconds old, so the cache of a
@@ -63,8 +64,8 @@ const WARM_UP: Millis = seconds(15);
 export interface MirrorDeps {
   readonly clock: Clock;
   readonly log: Log;
-  /** The size limit for one kind in one namespace. Default: none. */
-  readonly limit?: Size | undefined;
+  /** The size limit for one kind in one namespace. */
+  readonly limit: Size;
 }
 
 /** The parts that one scenario reads, and when that registration expires. */
@@ -386,8 +387,7 @@ function wantedOf(leases: ReadonlyMap<string, Lease>) {
   const wanted = new Map<string, { readonly type: ResourceType; readonly coverage: MutableCoverage }>();
   for (const { parts } of leases.values()) {
     for (const { type, namespace, name } of parts.values()) {
-      const id = idOf(type);
-      const known = wanted.getOrInsertComputed(id, () => ({ type, coverage: emptyCoverage() }));
+      const known = wanted.getOrInsertComputed(idOf(type), () => ({ type, coverage: emptyCoverage() }));
       if (namespace !== undefined) known.coverage.namespaces.add(namespace);
       else if (name !== undefined) known.coverage.names.add(name);
       else known.coverage.everything = true;

@@ -3,18 +3,18 @@
  * the whole read fails and names it, because a silently incomplete copy is worse than none. A dependency that cannot
  * be read is only reported.
  */
+
+import { definedFields } from '../../api/fields.ts';
 import { isPresent, type KubeObject, type ObjectRef, objectKey } from '../../api/object.ts';
 import { isViewKind } from '../../domain/graph/selection/platform-objects.ts';
 import { kindName } from '../../domain/objects/kinds.ts';
 import type { ResourceType } from '../../system/kube/cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
+import { MAX_PARALLEL_REQUESTS, unlessForbidden } from '../../system/kube/requests.ts';
+import { orError } from '../../system/runtime/deadline.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';
-import { isDenied } from './direct-reader.ts';
 import type { ReadScope } from './mirror-kind.ts';
-import type { Kinds, SourceList, SourceReader } from './reader.ts';
-
-/** The maximum number of concurrent reads. It is below one client's concurrency share on a small API server. */
-const PARALLEL = 8;
+import type { Kinds, SourceReader } from './reader.ts';
 
 export interface SourceObject {
   readonly object: KubeObject;
@@ -45,7 +45,7 @@ export async function listNamespaces(
   wanted: (type: ResourceType) => boolean,
   signal: AbortSignal,
 ): Promise<Listed> {
-  const read = await inParallel(namespaces, PARALLEL, async (name) => ({
+  const read = await inParallel(namespaces, MAX_PARALLEL_REQUESTS, async (name) => ({
     name,
     found: await readOne(source, { group: '', kind: 'Namespace', name }, signal),
   }));
@@ -85,8 +85,12 @@ export async function listKinds(
     .filter((type) => type.namespaced && isCopyable(type))
     .flatMap((type) => namespaces.map((namespace) => ({ type, namespace })));
   const resourceVersions: Record<string, string> = {};
-  await inParallel(lists, PARALLEL, async ({ type, namespace }) => {
-    const list = await listOne(source, type, namespace, signal, onDenied);
+  await inParallel(lists, MAX_PARALLEL_REQUESTS, async ({ type, namespace }) => {
+    const list = await ifReadable(
+      source.list(type, namespace, signal),
+      { type, namespace, name: undefined },
+      onDenied,
+    );
     if (list === undefined) return;
     resourceVersions[`${kindName(type.group, type.kind)}/${namespace}`] = list.resourceVersion;
     for (const object of list.items) objects.set(keyOf({ object }), { object, type });
@@ -102,27 +106,6 @@ export function isCopyable(type: ResourceType): boolean {
   return !isTransient && type.verbs.includes('list') && type.verbs.includes('create');
 }
 
-/** @returns undefined when the kind is gone, was never listable, or may not be listed. @throws KubeError */
-async function listOne(
-  source: SourceReader,
-  type: ResourceType,
-  namespace: string | undefined,
-  signal: AbortSignal,
-  onDenied: OnDenied | undefined,
-): Promise<SourceList | undefined> {
-  try {
-    return await source.list(type, namespace, signal);
-  } catch (error) {
-    if (error instanceof KubeError) {
-      if (error.code === 'NotFound' || error.status === 405) return undefined;
-      if (onDenied === undefined || !isDenied(error)) throw withRemedy(error, type, 'list');
-      onDenied({ type, namespace, name: undefined });
-      return undefined;
-    }
-    throw error;
-  }
-}
-
 /** Lists all objects of a cluster-scoped kind; there are none when it is gone. @throws KubeError */
 export async function listClusterWide(
   source: SourceReader,
@@ -130,7 +113,8 @@ export async function listClusterWide(
   signal: AbortSignal,
   onDenied?: OnDenied,
 ): Promise<readonly SourceObject[]> {
-  const list = await listOne(source, type, undefined, signal, onDenied);
+  const part = { type, namespace: undefined, name: undefined };
+  const list = await ifReadable(source.list(type, undefined, signal), part, onDenied);
   return (list?.items ?? []).map((object) => ({ object, type }));
 }
 
@@ -141,7 +125,7 @@ export async function readAll(
   signal: AbortSignal,
   onDenied: OnDenied,
 ): Promise<readonly SourceObject[]> {
-  const read = await inParallel(refs, PARALLEL, (ref) => readOne(source, ref, signal, onDenied));
+  const read = await inParallel(refs, MAX_PARALLEL_REQUESTS, (ref) => readOne(source, ref, signal, onDenied));
   return read.filter((found) => found !== undefined);
 }
 
@@ -153,19 +137,20 @@ async function readOne(
 ): Promise<SourceObject | undefined> {
   const type = source.kinds.lookup(ref.group, ref.kind);
   if (type === undefined || !type.verbs.includes('get')) return undefined;
-  const { name, namespace } = ref;
-  try {
-    const object = await source.get(type, ref, signal);
-    return object && { object, type };
-  } catch (error) {
-    if (error instanceof KubeError) {
-      if (error.code === 'NotFound') return undefined;
-      if (onDenied === undefined || !isDenied(error)) throw withRemedy(error, type, 'get');
-      onDenied({ type, namespace, name });
-      return undefined;
-    }
-    throw error;
-  }
+  const part = { type, namespace: ref.namespace, name: ref.name };
+  const object = await ifReadable(source.get(type, ref, signal), part, onDenied);
+  return object && { object, type };
+}
+
+/** @returns undefined when the kind is gone, was never listable, or may not be read. @throws KubeError */
+async function ifReadable<T>(read: Promise<T>, part: ReadScope, onDenied?: OnDenied): Promise<T | undefined> {
+  const result = await orError(read, KubeError);
+  if (!(result instanceof KubeError)) return result;
+  const verb = part.name === undefined ? 'list' : 'get';
+  if (result.code === 'NotFound' || (verb === 'list' && result.status === 405)) return undefined;
+  if (onDenied === undefined || result.code !== 'Forbidden') throw withRemedy(result, part.type, verb);
+  onDenied(part);
+  return undefined;
 }
 
 /** Adds the consequence and the remedy to an error's message. */
@@ -179,12 +164,8 @@ function withRemedy(error: KubeError, type: ResourceType, verb: 'get' | 'list'):
       ? `grant the operator's user in ${error.cluster} permission to ${verb} ${type.resource}${orExclude}`
       : `nothing was captured, because the recovery point would lack ${kind}; check the API server of ${error.cluster}${orExclude}`;
   const { cluster, status, denial } = error;
-  return new KubeError(error.code, `${error.message} (${remedy})`, {
-    cluster,
-    cause: error,
-    ...(status === undefined ? {} : { status }),
-    ...(denial === undefined ? {} : { denial }),
-  });
+  const details = { cluster, cause: error, ...definedFields({ status, denial }) };
+  return new KubeError(error.code, `${error.message} (${remedy})`, details);
 }
 
 export const keyOf = ({ object }: { readonly object: KubeObject }): string => objectKey(object);
@@ -195,15 +176,12 @@ export async function areStillDenied(
   forbidden: readonly ReadScope[],
   signal: AbortSignal,
 ): Promise<boolean> {
-  const still = await inParallel(forbidden, PARALLEL, async ({ type, namespace, name }) => {
-    try {
-      const key = { ...(namespace === undefined ? {} : { namespace }), name: name ?? '' };
-      await (name === undefined ? source.list(type, namespace, signal) : source.get(type, key, signal));
-      return false;
-    } catch (error) {
-      if (!isDenied(error)) throw error;
-      return true;
-    }
+  const still = await inParallel(forbidden, MAX_PARALLEL_REQUESTS, ({ type, namespace, name }) => {
+    const read =
+      name === undefined
+        ? source.list(type, namespace, signal)
+        : source.get(type, { ...definedFields({ namespace }), name }, signal);
+    return unlessForbidden<unknown, 'denied'>(read, 'denied');
   });
-  return still.every(Boolean);
+  return still.every((result) => result === 'denied');
 }

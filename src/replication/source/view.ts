@@ -19,19 +19,17 @@ import { isSystemBinding } from '../../domain/records/access/requests.ts';
 import type { Cluster, ResourceType } from '../../system/kube/cluster.ts';
 import { enforce, grantOf } from '../../system/kube/confined-cluster.ts';
 import type { Memory } from '../../system/memory/size-limits.ts';
-import { directReader } from './direct-reader.ts';
 import type { ReadScope } from './mirror-kind.ts';
 import { kindsFingerprint, mirrorReader, partKey, type Read } from './mirror-reader.ts';
 import type { Mirrors } from './mirrors.ts';
-import type { Kinds, SourceReader } from './reader.ts';
+import { directReader, type Kinds, type SourceReader } from './reader.ts';
 import { namespaceReads } from './source.ts';
 
 export interface ViewDeps {
   readonly clock: Clock;
-  /** Without mirrors, every read goes to the API. */
-  readonly mirrors?: Mirrors | undefined;
-  /** Without it, the size of a view is not limited. */
-  readonly memory?: Memory | undefined;
+  /** Shared by all engines. Undefined for one-off reads, which go to the API and start no watches. */
+  readonly mirrors: Mirrors | undefined;
+  readonly memory: Memory;
 }
 
 export interface ViewRequest {
@@ -52,8 +50,8 @@ export interface View {
   readonly reader: SourceReader;
   /** The view contains every object that existed at this time and has not been deleted since. */
   asOf(): Instant;
-  /** Returns the reads, for comparison next time; undefined if there is no mirror. */
-  reads(): readonly Read[] | undefined;
+  /** Returns the reads, for comparison next time; none if there is no mirror. */
+  reads(): readonly Read[];
   /** The kinds that had to be listed because they cannot be watched. */
   readonly unwatched: readonly string[];
   /** Call after the last read, so that the mirror starts watching what was read. */
@@ -71,12 +69,12 @@ export async function viewOf(deps: ViewDeps, request: ViewRequest, signal: Abort
   // Take the time before the first read, so that no object that existed at this time can be missed.
   const startedAt = clock.now();
   const scenario = `${request.namespace}/${request.name}`;
-  const budget = deps.memory?.budget(request.isPreview === true ? undefined : scenario);
+  const budget = deps.memory.budget(request.isPreview === true ? undefined : scenario);
   if (mirrors === undefined)
     return {
       reader: await directReader(source, signal, budget),
       asOf: () => startedAt,
-      reads: () => undefined,
+      reads: () => [],
       unwatched: [],
       done: () => undefined,
     };

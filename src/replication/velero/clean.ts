@@ -1,40 +1,28 @@
 /**
- * Deletes what the Velero engine has created. While the Backup object exists, Velero is asked to delete the backup,
+ * Prunes what the Velero engine has created. While the Backup object exists, Velero is asked to delete the backup,
  * because only Velero also deletes its snapshots and data mover data. Otherwise the files are deleted directly.
  * Objects without Antipode's labels are never touched.
  */
-
 import { arrayAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
-import { type Clock, elapsed, fromRfc3339, minutes } from '../../domain/base/time.ts';
+import { elapsed, fromRfc3339, minutes } from '../../domain/base/time.ts';
 import { mayDelete, type Permit } from '../../domain/executions/deletion/may-delete.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
-import { createIfAbsent } from '../../system/kube/create-if-absent.ts';
 import { KubeError } from '../../system/kube/errors.ts';
-import type { Log } from '../../system/runtime/log.ts';
-import { type Store, StoreError } from '../../system/store/store.ts';
-import {
-  backupKey,
-  MANIFESTS,
-  manifestKey,
-  nameOfKey,
-  nameStem,
-  ownershipMarkerKey,
-} from '../points/layout.ts';
+import { createIfAbsent } from '../../system/kube/requests.ts';
+import { StoreError } from '../../system/store/store.ts';
+import type { Pruned, PruneRequest } from '../kept-points.ts';
+import { backupKey, manifestKey, nameOfKey, ownershipMarkerKey } from '../points/layout.ts';
+import { manifestKeys, surveyWithHolds } from '../points/list.ts';
+import { mayRemove, type Owner } from '../points/ownership-marker.ts';
+import { collectHalfWritten } from '../points/points.ts';
+import { missingPoints, pruneSurveyed } from '../points/prune.ts';
 import { erasePoint } from '../points/publish.ts';
 import type { ScenarioIdentity } from '../scenario.ts';
-import { veleroType } from './location.ts';
-import { VeleroProblem } from './problem.ts';
+import { VeleroProblem, veleroType } from './location.ts';
 import { recordTransferResults } from './restore/data-mover-pvcs.ts';
-import { API_VERSION, hasOwnerLabels, ownerLabels, selectorFor, type VeleroSettings } from './settings.ts';
+import { API_VERSION, hasOwnerLabels, ownerLabels, selectorFor, type VeleroDeps } from './settings.ts';
 import { isEnd, stageOf } from './stage.ts';
-
-export interface CleanDeps {
-  readonly clock: Pick<Clock, 'now'>;
-  readonly store: Store;
-  readonly log: Log;
-  readonly settings: VeleroSettings;
-}
 
 /**
  * Unpublishes a point and deletes its backup, except the Backup object in the recovery region (see
@@ -43,32 +31,45 @@ export interface CleanDeps {
  * @param source undefined while it is unreachable
  * @throws StoreError if the point cannot be unpublished
  */
-export async function removePoint(
+async function removePoint(
   permit: Permit<string>,
   scenario: ScenarioIdentity,
   source: Cluster | undefined,
-  deps: CleanDeps,
+  deps: VeleroDeps,
   signal: AbortSignal,
 ): Promise<void> {
   const { subject: name } = permit;
   await deps.store.remove(manifestKey(name), signal);
-  const isRequested =
-    source &&
-    (await attempt(deps, name, () => requestDeletion(name, scenario, source, deps, signal), signal));
+  const isRequested = source && (await discardBackup(name, scenario, source, deps, signal));
   if (isRequested === true) await deps.store.remove(ownershipMarkerKey(name), signal);
   if (isRequested === false) await erasePoint(deps.store, permit, signal);
 }
 
-/** Requests the deletion of a backup that will not become a point. On failure it is deleted later as an orphan. */
+/**
+ * Requests the deletion of a backup that is no point. On failure it is deleted later as an orphan.
+ * @returns false if the source has no such backup with our labels, and undefined on failure
+ */
 export async function discardBackup(
   name: string,
   scenario: ScenarioIdentity,
   source: Cluster,
-  deps: CleanDeps,
+  deps: VeleroDeps,
   signal: AbortSignal,
-): Promise<void> {
-  await attempt(deps, name, () => requestDeletion(name, scenario, source, deps, signal), signal);
+): Promise<boolean | undefined> {
+  const result = await orProblem(requestDeletion(name, scenario, source, deps, signal), signal);
+  if (typeof result !== 'string') return result;
+  deps.log.warn({ backup: name, problem: result }, 'failed to clean up a backup, will retry later');
+  return undefined;
 }
+
+/** Resolves to the message of an expected error. Other errors are rethrown. */
+const orProblem = <T>(work: Promise<T>, signal: AbortSignal): Promise<T | string> =>
+  work.catch((error: unknown) => {
+    const isExpected =
+      error instanceof KubeError || error instanceof VeleroProblem || error instanceof StoreError;
+    if (!isExpected || signal.aborted) throw error;
+    return error.message;
+  });
 
 /**
  * Requests the deletion of the scenario's finished backups that have no point, which failed or killed captures leave.
@@ -76,18 +77,18 @@ export async function discardBackup(
  * @returns names of all backups of the scenario that the source has
  * @throws KubeError, VeleroProblem, StoreError
  */
-export async function removeOrphans(
+async function removeOrphans(
   scenario: ScenarioIdentity,
   source: Cluster,
   isNeeded: (name: string) => boolean,
-  deps: CleanDeps,
+  deps: VeleroDeps,
   signal: AbortSignal,
 ): Promise<ReadonlySet<string>> {
   const type = await veleroType(source, 'Backup', signal);
   const { namespace } = deps.settings;
   const labelSelector = selectorFor(scenario, 'Point');
   const { items } = await source.list(type, { namespace, labelSelector }, signal);
-  const published = await publishedOf(scenario, deps.store, signal);
+  const published = new Set((await manifestKeys(deps.store, scenario, signal)).map(nameOfKey));
   for (const item of items) {
     const { name } = item.metadata;
     if (published.has(name) || isNeeded(name) || !isFinished(item)) continue;
@@ -101,14 +102,12 @@ export async function removeOrphans(
 /**
  * Removes the leftovers of interrupted restores from the recovery cluster: our finished Restores, their temporary
  * backups, and Backup objects whose Restore and files are already gone.
- * @param busy names of restores that this process still reads
  * @throws KubeError, VeleroProblem, StoreError
  */
 export async function removeOldWaves(
   scenario: ScenarioIdentity,
   recovery: Cluster,
-  busy: ReadonlySet<string>,
-  deps: CleanDeps,
+  deps: VeleroDeps,
   signal: AbortSignal,
 ): Promise<void> {
   const { namespace } = deps.settings;
@@ -117,7 +116,7 @@ export async function removeOldWaves(
   const { items } = await recovery.list(restores, { namespace, labelSelector }, signal);
   const names = new Set(items.map(({ metadata }) => metadata.name));
   for (const item of items)
-    if (!busy.has(item.metadata.name) && isFinished(item))
+    if (!deps.busy.has(item.metadata.name) && isFinished(item))
       await removeWave(item.metadata.name, recovery, deps, signal);
   const backups = await veleroType(recovery, 'Backup', signal);
   const records = await recovery.list(backups, { namespace, labelSelector }, signal);
@@ -139,7 +138,7 @@ export async function removeOldWaves(
 export async function removeWave(
   name: string,
   target: Cluster,
-  { store, settings: { namespace } }: CleanDeps,
+  { store, settings: { namespace } }: VeleroDeps,
   signal: AbortSignal,
 ): Promise<void> {
   await recordTransferResults(name, target, store, signal);
@@ -157,28 +156,20 @@ export async function removeWave(
  * backup and are kept. Velero recreates such objects for as long as the files exist.
  * @throws KubeError, VeleroProblem, StoreError
  */
-export async function removeStaleBackupCopies(
+async function removeStaleBackupCopies(
   scenario: ScenarioIdentity,
   recovery: Cluster,
-  deps: CleanDeps,
+  deps: VeleroDeps,
   signal: AbortSignal,
 ): Promise<void> {
   const type = await veleroType(recovery, 'Backup', signal);
   const labelSelector = selectorFor(scenario, 'Point');
   const { namespace } = deps.settings;
   const { items } = await recovery.list(type, { namespace, labelSelector }, signal);
-  const published = await publishedOf(scenario, deps.store, signal);
+  const published = new Set((await manifestKeys(deps.store, scenario, signal)).map(nameOfKey));
   for (const { metadata } of items.filter((item) => hasOwnerLabels(item, scenario, 'Point')))
     if (!published.has(metadata.name))
       await recovery.remove(type, { namespace, name: metadata.name }, signal);
-}
-
-async function publishedOf(
-  scenario: ScenarioIdentity,
-  store: Store,
-  signal: AbortSignal,
-): Promise<ReadonlySet<string>> {
-  return new Set((await store.list(`${MANIFESTS}${nameStem(scenario)}`, signal)).map(nameOfKey));
 }
 
 /**
@@ -195,7 +186,7 @@ async function requestDeletion(
   name: string,
   scenario: ScenarioIdentity,
   source: Cluster,
-  { settings: { namespace }, clock, log }: CleanDeps,
+  { settings: { namespace }, clock, log }: VeleroDeps,
   signal: AbortSignal,
 ): Promise<boolean> {
   const backups = await veleroType(source, 'Backup', signal);
@@ -225,19 +216,78 @@ async function requestDeletion(
   return true;
 }
 
-async function attempt<Result>(
-  { log }: CleanDeps,
-  name: string,
-  work: () => Promise<Result>,
+// Removes expired recovery points and leftovers. Backups that Velero knows are deleted through Velero.
+
+/** See Engine.prune. @throws StoreError */
+export async function prune(
+  deps: VeleroDeps,
+  scenario: ScenarioIdentity,
+  request: PruneRequest,
   signal: AbortSignal,
-): Promise<Result | undefined> {
-  try {
-    return await work();
-  } catch (error) {
-    const isExpected =
-      error instanceof KubeError || error instanceof VeleroProblem || error instanceof StoreError;
-    if (!isExpected || signal.aborted) throw error;
-    log.warn({ backup: name, problem: error.message }, 'failed to clean up a backup, will retry later');
-    return undefined;
-  }
+): Promise<Pruned> {
+  const { store, log, clock, objective } = deps;
+  const owner = { ...scenario, objective };
+  const source = sourceOf(deps, scenario);
+  const listed = new Set(request.listed.map(({ name }) => name));
+  const isNeeded = (name: string) => deps.busy.has(name) || listed.has(name);
+  const problems = source && (await orProblem(collect(deps, owner, source, isNeeded, signal), signal));
+  for (const problem of [problems ?? []].flat())
+    log.warn({ problem }, 'failed to clean up after captures, will retry later');
+  const survey = await surveyWithHolds(deps, scenario, signal);
+  // A manifest without its archive is useless: deleting a backup through Velero also deletes its volume data.
+  const archived = request.listed.filter(({ name }) => survey.damaged.every((point) => point.name !== name));
+  const missing = await missingPoints(archived, survey, scenario, store, signal);
+  const remove = (permit: Permit<string>) => removePoint(permit, scenario, source, deps, signal);
+  return pruneSurveyed(survey, owner, request, { log, now: clock.now(), remove, missing }, signal);
+}
+
+/** Returns the source cluster, or undefined while it is unavailable. */
+function sourceOf({ clusters, settings }: VeleroDeps, scenario: ScenarioIdentity): Cluster | undefined {
+  const access = clusters.region(settings.sourceRegion, scenario);
+  return access.kind === 'available' ? access.cluster : undefined;
+}
+
+/** See Engine.remove. @throws StoreError */
+export async function removeOne(
+  deps: VeleroDeps,
+  scenario: ScenarioIdentity,
+  permit: Permit<string>,
+  signal: AbortSignal,
+): Promise<boolean> {
+  if (!(await mayRemove(deps.store, permit.subject, { ...scenario, objective: deps.objective }, signal)))
+    return false;
+  await removePoint(permit, scenario, sourceOf(deps, scenario), deps, signal);
+  return true;
+}
+
+/** Needs the source cluster: without it, files that Velero is still writing cannot be told from leftovers. */
+async function collect(
+  deps: VeleroDeps,
+  scenario: Owner,
+  source: Cluster,
+  isNeeded: (name: string) => boolean,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const { store, clock, log } = deps;
+  const known = await removeOrphans(scenario, source, isNeeded, deps, signal);
+  const isKept = (name: string) => known.has(name) || isNeeded(name);
+  const { removed, problems } = await collectHalfWritten(store, scenario, isKept, clock.now(), signal);
+  if (removed.length > 0)
+    log.info({ backups: removed, store: store.location }, 'removed unpublished backups');
+  return problems;
+}
+
+/** See Engine.collectGarbage. In the source, Velero deletes everything with the backup when {@link prune} asks. */
+export async function collectGarbage(
+  deps: VeleroDeps,
+  scenario: ScenarioIdentity,
+  region: Cluster,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  if (region.name !== deps.settings.recoveryRegion) return undefined;
+  const clean = async (): Promise<undefined> => {
+    await removeOldWaves(scenario, region, deps, signal);
+    await removeStaleBackupCopies(scenario, region, deps, signal);
+  };
+  return orProblem(clean(), signal);
 }

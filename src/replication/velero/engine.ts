@@ -2,34 +2,21 @@
  * Assembles the Velero engine. Its recovery points are Velero backups with an Antipode manifest next to them, created
  * and restored by the Velero servers of both regions.
  */
-import type { Clock } from '../../domain/base/time.ts';
-import type { ScenarioClusters } from '../../system/kube/cluster.ts';
-import { type Memory, ScenarioTooLargeError } from '../../system/memory/size-limits.ts';
-import type { Log } from '../../system/runtime/log.ts';
-import type { Store } from '../../system/store/store.ts';
-import type { ApplyOutcome } from '../apply-outcome.ts';
+import { ScenarioTooLargeError } from '../../system/memory/size-limits.ts';
+import { orError } from '../../system/runtime/deadline.ts';
 import type { CaptureResult, Engine } from '../engine.ts';
 import { createManifestCache } from '../points/list.ts';
 import { capture } from './backup/capture.ts';
-import { checkLocation } from './location.ts';
-import { VeleroProblem } from './problem.ts';
-import { collectGarbage, prune, removeOne } from './prune.ts';
+import { collectGarbage, prune, removeOne } from './clean.ts';
+import { checkLocation, VeleroProblem } from './location.ts';
 import { restore } from './restore/restore.ts';
 import type { WaveContext, WaveResult } from './restore/run-wave.ts';
 import type { Waves } from './restore/waves.ts';
-import type { VeleroSettings } from './settings.ts';
+import type { VeleroDeps, VeleroSettings } from './settings.ts';
 
-export interface VeleroEngineDeps {
+export interface VeleroEngineDeps extends Omit<VeleroDeps, 'settings' | 'busy' | 'manifests'> {
   /** The native engine for the same store. */
   readonly native: Pick<Engine, 'preflight' | 'restore'>;
-  readonly store: Store;
-  readonly clusters: Pick<ScenarioClusters, 'region'>;
-  readonly clock: Clock;
-  readonly log: Log;
-  /** Without it, no size limit applies. */
-  readonly memory?: Memory;
-  /** Uid of the objective cluster, when known. */
-  readonly objective?: string | undefined;
 }
 
 export function veleroEngine(engineDeps: VeleroEngineDeps, settings: VeleroSettings): Engine {
@@ -46,12 +33,10 @@ export function veleroEngine(engineDeps: VeleroEngineDeps, settings: VeleroSetti
     collectGarbage: (scenario, region, _listed, signal) => collectGarbage(deps, scenario, region, signal),
     preflight: async (point, scenario, target, signal) => {
       const obstacles = await native.preflight(point, scenario, target, signal);
-      try {
-        await checkLocation(target, settings, 'read', signal);
-        return obstacles;
-      } catch (error) {
-        return [...obstacles, asBlocked(error, settings)];
-      }
+      const problem = await orError(checkLocation(target, settings, 'read', signal), VeleroProblem);
+      if (problem === undefined) return obstacles;
+      const key = `BackupStorageLocation.velero.io/${settings.namespace}/${settings.storageLocation}`;
+      return [...obstacles, { kind: 'blocked', key, message: problem.message }];
     },
     // Velero only creates missing objects. It cannot overwrite individual existing ones.
     restore: (point, keys, scenario, target, options, signal) =>
@@ -66,11 +51,4 @@ function asIncomplete(error: unknown): CaptureResult {
   if (error instanceof VeleroProblem || error instanceof ScenarioTooLargeError)
     return { kind: 'incomplete', messages: [error.message] };
   throw error;
-}
-
-/** Rethrows any error other than a VeleroProblem. */
-function asBlocked(error: unknown, { namespace, storageLocation }: VeleroSettings): ApplyOutcome {
-  if (!(error instanceof VeleroProblem)) throw error;
-  const key = `BackupStorageLocation.velero.io/${namespace}/${storageLocation}`;
-  return { kind: 'blocked', key, message: error.message };
 }

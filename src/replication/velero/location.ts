@@ -1,11 +1,10 @@
 /**
  * Checks that Velero is installed in a cluster and that its BackupStorageLocation matches the scenario's store. The
- * other region would never see a backup that was written elsewhere.
+ * other region would never see a backup that was written elsewhere. All of the engine reports problems as these do.
  */
 import { textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import type { Cluster, ResourceType } from '../../system/kube/cluster.ts';
-import { VeleroProblem } from './problem.ts';
 import { GROUP, type VeleroSettings } from './settings.ts';
 
 export type VeleroKind = 'Backup' | 'Restore' | 'DeleteBackupRequest' | 'BackupStorageLocation';
@@ -81,4 +80,28 @@ const prefixOf = (location: KubeObject): string =>
 function describeBucket(bucket: string | undefined, prefix: string): string {
   const name = bucket ?? 'no bucket';
   return prefix === '' ? `bucket ${name} without prefix` : `bucket ${name} with prefix ${prefix}`;
+}
+
+export type VeleroProblemCode =
+  | 'NotInstalled' // the cluster does not serve Velero's kinds
+  | 'LocationMissing' // no BackupStorageLocation of that name
+  | 'LocationMismatch' // its bucket or prefix differs from the scenario's store
+  | 'LocationUnusable' // it is Unavailable, or ReadOnly when a write is needed
+  | 'ClassMissing' // the configured VolumeSnapshotClass does not exist in the source
+  | 'Silent' // the request was not picked up: the Velero server or data mover is not running
+  | 'Stalled' // the request was picked up but makes no progress
+  | 'Failed'; // Velero gave up on it
+
+/**
+ * The expected failures of Velero operations, with messages for administrators. They are thrown inside this folder
+ * and converted to outcomes in engine.ts.
+ */
+export class VeleroProblem extends Error {
+  override readonly name = 'VeleroProblem';
+  readonly code: VeleroProblemCode;
+
+  constructor(code: VeleroProblemCode, message: string) {
+    super(message);
+    this.code = code;
+  }
 }

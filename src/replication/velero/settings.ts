@@ -5,7 +5,11 @@
 import type { KubeObject } from '../../api/object.ts';
 import { FIELD_MANAGER, SCENARIO_LABEL, scenarioLabel } from '../../api/ownership.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
+import type { Clock } from '../../domain/base/time.ts';
+import type { ScenarioClusters } from '../../system/kube/cluster.ts';
+import type { Memory } from '../../system/memory/size-limits.ts';
 import { sha256 } from '../objects/digest.ts';
+import type { ListingDeps } from '../points/list.ts';
 import type { ScenarioIdentity } from '../scenario.ts';
 
 export const GROUP = 'velero.io';
@@ -98,4 +102,16 @@ export const labelValue = (name: string): string =>
  */
 export function waveName(point: string, keys: readonly string[]): string {
   return `${point}-${sha256(keys.toSorted().join('\n')).slice(0, HASH_LENGTH)}`;
+}
+
+/** What all parts of the engine share. */
+export interface VeleroDeps extends ListingDeps {
+  readonly settings: VeleroSettings;
+  readonly clusters: Pick<ScenarioClusters, 'region'>;
+  readonly clock: Clock;
+  readonly memory: Memory;
+  /** The backups and restores that this process is waiting for. They are never removed as leftovers. */
+  readonly busy: Set<string>;
+  /** The uid of the objective cluster, when known, is recorded in every point. */
+  readonly objective: string | undefined;
 }

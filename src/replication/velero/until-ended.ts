@@ -2,13 +2,17 @@
  * Waits for a Backup or Restore to finish. It polls instead of watching: a watch on a failing cluster looks idle for a
  * minute, and a capture from a failing region must end quickly.
  */
+
+import { textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
+import { firstFew } from '../../domain/base/first-few.ts';
 import { between, type Clock, type Millis, millis, minutes } from '../../domain/base/time.ts';
 import type { Cluster, ResourceType } from '../../system/kube/cluster.ts';
+import { unlessForbidden } from '../../system/kube/requests.ts';
 import type { Log } from '../../system/runtime/log.ts';
 import { pollUntil } from '../../system/runtime/poll.ts';
-import { describeIdleTransfers } from './data-transfers.ts';
-import { VeleroProblem } from './problem.ts';
+import { VeleroProblem } from './location.ts';
+import { GROUP, labelValue } from './settings.ts';
 import { describeStage, isEnd, type Stage, stageOf, stageTimeout } from './stage.ts';
 
 export interface Followed {
@@ -56,16 +60,16 @@ export async function untilEnded(
   let moverCheckedAt = startedAt;
   let lastProgress = '';
   return pollUntil({ clock, interval: pollInterval }, signal, async () => {
-    const object = await readObject(followed, signal);
+    const { cluster, type, namespace, name } = followed;
+    const object = await cluster.get(type, { namespace, name }, signal);
+    if (object === undefined)
+      throw new VeleroProblem('Failed', `${type.kind} ${namespace}/${name} was deleted from ${cluster.name}`);
     const stage = stageOf(object);
     if (isEnd(stage) || stopAt(stage)) return { stage, object };
     const now = clock.tick();
     const progress = describeStage(stage);
     if (progress !== lastProgress) {
-      log.debug(
-        { cluster: followed.cluster.name, name: followed.name, stage: progress },
-        'Velero operation in progress',
-      );
+      log.debug({ cluster: cluster.name, name, stage: progress }, 'Velero operation in progress');
       progressedAt = now;
       lastProgress = progress;
     }
@@ -91,18 +95,9 @@ async function failIfMoverIdle(
 ): Promise<void> {
   if (stage.kind !== 'running' || stage.part !== 'volumes') return;
   const kind = type.kind === 'Restore' ? 'Restore' : 'Backup';
-  const idle = await describeIdleTransfers({ kind, namespace, name }, cluster, signal);
+  const idle = await describeTransfers({ kind, namespace, name }, 'idle', cluster, signal);
   if (idle !== undefined)
     throw new VeleroProblem('Silent', `${kind} ${namespace}/${name} in ${cluster.name} is waiting: ${idle}`);
-}
-
-async function readObject(
-  { cluster, type, namespace, name }: Followed,
-  signal: AbortSignal,
-): Promise<KubeObject> {
-  const object = await cluster.get(type, { namespace, name }, signal);
-  if (object !== undefined) return object;
-  throw new VeleroProblem('Failed', `${type.kind} ${namespace}/${name} was deleted from ${cluster.name}`);
 }
 
 function timeoutProblem({ cluster, type, namespace, name }: Followed, stage: Stage): VeleroProblem {
@@ -116,4 +111,87 @@ function timeoutProblem({ cluster, type, namespace, name }: Followed, stage: Sta
     'Stalled',
     `${subject} in ${cluster.name} is stuck (${describeStage(stage)}): run velero ${type.kind.toLowerCase()} describe ${name} --details`,
   );
+}
+
+/** A summary of a Velero v2alpha1 DataUpload or DataDownload. */
+interface Transfer {
+  /** `namespace/name`. */
+  readonly claim: string;
+  readonly mover: string;
+  readonly state: 'untaken' | 'moving' | 'ended';
+  /** The name of its Backup or Restore, as a label value. */
+  readonly ownerLabel: string | undefined;
+}
+
+export interface TransferOwner {
+  readonly kind: 'Backup' | 'Restore';
+  readonly namespace: string;
+  readonly name: string;
+}
+
+/**
+ * Reads the DataUploads or DataDownloads of a Backup or Restore. A data mover is a separate program, and Velero waits
+ * for it for hours without reporting anything. This module finds the pending PVCs and detects an idle mover.
+ * Describes the pending data transfers.
+ * @param which `idle` describes them only if their data mover is idle
+ * @returns undefined if there are none, or they cannot be listed
+ * @throws KubeError
+ */
+export async function describeTransfers(
+  owner: TransferOwner,
+  which: 'all' | 'idle',
+  cluster: Cluster,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const all = await listTransfers(owner, cluster, signal);
+  const pending = all.filter(
+    ({ ownerLabel, state }) => ownerLabel === labelValue(owner.name) && state !== 'ended',
+  );
+  // A busy mover may have a queue, which can include other backups.
+  const busy = new Set(all.filter(({ state }) => state === 'moving').map(({ mover }) => mover));
+  if (pending.length === 0 || (which === 'idle' && pending.some(({ mover }) => busy.has(mover))))
+    return undefined;
+  const moves = pending.map(({ claim, mover, state }) => `${claim} ${describeState(state, mover)}`);
+  return firstFew(moves, MAX_LISTED_TRANSFERS, '; ');
+}
+
+const MAX_LISTED_TRANSFERS = 5;
+
+const describeState = (state: Transfer['state'], mover: string): string =>
+  state === 'untaken'
+    ? `has not been picked up by the data mover ${mover}: check that it is running`
+    : `is being transferred by the data mover ${mover}`;
+
+async function listTransfers(
+  { kind, namespace }: TransferOwner,
+  cluster: Cluster,
+  signal: AbortSignal,
+): Promise<readonly Transfer[]> {
+  const type = await cluster.typeFor(
+    { group: GROUP, kind: kind === 'Backup' ? 'DataUpload' : 'DataDownload' },
+    signal,
+  );
+  if (type === undefined) return [];
+  // The transfer continues even if RBAC does not allow listing these objects.
+  const { items } = await unlessForbidden(cluster.list(type, { namespace }, signal), { items: [] });
+  return items.map((object) => toTransfer(object, kind));
+}
+
+function toTransfer(object: KubeObject, kind: TransferOwner['kind']): Transfer {
+  const [namespace, name] =
+    kind === 'Backup'
+      ? [textAt(object, 'spec', 'sourceNamespace'), textAt(object, 'spec', 'sourcePVC')]
+      : [textAt(object, 'spec', 'targetVolume', 'namespace'), textAt(object, 'spec', 'targetVolume', 'pvc')];
+  const configuredMover = textAt(object, 'spec', 'datamover') ?? '';
+  return {
+    claim: `PersistentVolumeClaim/${namespace}/${name}`,
+    mover: configuredMover === '' ? 'velero' : configuredMover,
+    state: stateOf(textAt(object, 'status', 'phase') ?? ''),
+    ownerLabel: object.metadata.labels?.[`velero.io/${kind.toLowerCase()}-name`],
+  };
+}
+
+function stateOf(phase: string): Transfer['state'] {
+  if (phase === '' || phase === 'New') return 'untaken';
+  return ['Completed', 'Failed', 'Canceled'].includes(phase) ? 'ended' : 'moving';
 }

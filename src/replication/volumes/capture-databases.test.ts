@@ -3,6 +3,7 @@ import { localShell } from '../../../test/support/hooks/local-shell.ts';
 import { done, never } from '../../../test/support/hooks/region.ts';
 import { memoryCluster } from '../../../test/support/memory-cluster.ts';
 import { anObject } from '../../../test/support/objects.ts';
+import { moverWithoutBucket } from '../../../test/support/services.ts';
 import { silent } from '../../../test/support/silent-log.ts';
 import { textAt } from '../../api/fields.ts';
 import { objectKey } from '../../api/object.ts';
@@ -111,7 +112,8 @@ function setup(scripts: Partial<DatabaseProfile>, storage: Parameters<typeof sou
   return async () => {
     const events: string[] = [];
     const regions = { source: sourceWith(events, storage), recovery: undefined };
-    const deps = { clock: systemClock, log: silent, trials, creator };
+    const mover = moverWithoutBucket({ clock: systemClock, log: silent });
+    const deps = { clock: systemClock, log: silent, trials, creator, mover };
     const cut = await captureVolumesWithHooks({ ...request, regions }, deps, never);
     const result = cut.kind === 'cut' ? await cut.cut.settle(never) : cut;
     const volumes = result.kind === 'settled' ? result.data.volumes : [];

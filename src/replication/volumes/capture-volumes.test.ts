@@ -3,6 +3,7 @@ import { manualClock } from '../../../test/support/manual-clock.ts';
 import { type MemoryCluster, memoryCluster } from '../../../test/support/memory-cluster.ts';
 import { anObject } from '../../../test/support/objects.ts';
 import { partialCluster } from '../../../test/support/region.ts';
+import { moverWithoutBucket } from '../../../test/support/services.ts';
 import { silent } from '../../../test/support/silent-log.ts';
 import { SERVED } from '../../../test/support/volumes/served.ts';
 import type { KubeObject } from '../../api/object.ts';
@@ -87,7 +88,8 @@ async function capture(claims: readonly KubeObject[], strategy: string, known: b
   const creator = { owner: { namespace: 'dr', name: 'shop', uid: 'u1' }, store: 'file:///points' };
   const copiedBefore = new Set<string>();
   const request = { point: 'dr-shop-1', claims, spec, regions, copiedBefore };
-  const planned = await planVolumeCapture(request, { clock, log: silent, trials, creator }, signal);
+  const mover = moverWithoutBucket({ clock, log: silent });
+  const planned = await planVolumeCapture(request, { clock, log: silent, trials, creator, mover }, signal);
   return planned.kind === 'planned' ? captureVolumes(planned, signal) : planned;
 }
 

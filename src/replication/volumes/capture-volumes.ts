@@ -29,8 +29,7 @@ import {
   type VolumeData,
 } from './choose/choose.ts';
 import { removeSnapshots } from './clean/clean.ts';
-import { removeVolumeSnapshots } from './clean/remove-snapshots.ts';
-import { describeFailed } from './clean/try-each.ts';
+import { describeFailed, removeVolumeSnapshots } from './clean/remove-snapshots.ts';
 import { withReading } from './direct-read.ts';
 import { type Problems, problemsIn, type StartedCopy } from './methods/method.ts';
 import {
@@ -92,13 +91,8 @@ export async function captureVolumes(
     waited: millis(0),
     started: [],
   };
-  const take = async () => {
-    try {
-      return await takeSnapshots(capture, signal);
-    } finally {
-      await planned.databases.endRound(planned.databases.lastRound);
-    }
-  };
+  const take = () =>
+    takeSnapshots(capture, signal).finally(() => planned.databases.endRound(planned.databases.lastRound));
   return discardOnFailure(capture, take, signal);
 }
 
@@ -180,12 +174,8 @@ async function takeSnapshots(whole: CaptureRun, signal: AbortSignal): Promise<Vo
     cut: {
       at: instants.length === 0 ? undefined : instant(Math.min(...instants)),
       claims: pvcsWithVolume(choices),
-      settle: (settleSignal) =>
-        discardOnFailure(
-          whole,
-          () => settle(without(capture, databases.unusableCopies), settleSignal),
-          settleSignal,
-        ),
+      settle: (settling) =>
+        discardOnFailure(whole, () => settle(without(capture, databases.unusableCopies), settling), settling),
       discard: (discardSignal) => discard(whole, discardSignal),
     },
   };
@@ -201,14 +191,14 @@ async function waitFor(
   signal: AbortSignal,
 ) {
   const { wanted, point, creator, regions, since, timeout, limits, clock, spec } = capture;
-  const transfers = capture.mover?.transfers;
+  const transfers = capture.mover.transfers;
   const keys = wanted.map(({ claim }) => objectKey(claim));
   const awaited = milestone === 'ready' ? keys : [];
   const transferOf = (claim: string) =>
     ({ claim, operation: 'Snapshot', region: regions.source.name }) as const;
   const read = async (readSignal: AbortSignal) => {
     if (between(since, clock.tick()) > SLOW_SNAPSHOT)
-      for (const key of awaited) transfers?.report(creator.owner, transferOf(key));
+      for (const key of awaited) transfers.report(creator.owner, transferOf(key));
     const [grouped, single] = await Promise.all([
       readGroupSnapshots(groups, regions.source, readSignal),
       readSnapshots(singles, point, creator, regions.source, readSignal),
@@ -226,13 +216,11 @@ async function waitFor(
   const readyTimeout = firstSnapshotTimeoutOf(spec.replication.volumes);
   const start = clock.tick();
   try {
-    const result = await waitForSnapshots(
-      { read, keys, milestone, isUrgent, since, timeout, readyTimeout, limits, clock },
-      signal,
-    );
+    const wait = { read, keys, milestone, isUrgent, since, timeout, readyTimeout, limits, clock };
+    const result = await waitForSnapshots(wait, signal);
     return { ...result, waited: millis(capture.waited + (isUrgent ? 0 : between(start, clock.tick()))) };
   } finally {
-    for (const key of awaited) transfers?.end(creator.owner, transferOf(key));
+    for (const key of awaited) transfers.end(creator.owner, transferOf(key));
   }
 }
 
@@ -247,13 +235,8 @@ async function settle(cut: CaptureRun, signal: AbortSignal): Promise<Settled> {
     new Map(withoutHandle.map((key) => [key, problems.get(key) ?? 'its snapshot has no handle'])),
   );
   if (mustAbandon(capture)) return incomplete(capture.failed);
-  await retainContents(
-    withGroupPurpose(taken.values(), requested.groups),
-    point,
-    creator,
-    regions.source,
-    signal,
-  );
+  const withPurpose = withGroupPurpose(taken.values(), requested.groups);
+  await retainContents(withPurpose, point, creator, regions.source, signal);
   await protectGroups(requested.groups, point, creator, regions.source, signal);
   const pair = regionPairOf(spec, regions);
   const byHandle = capture.wanted.filter(

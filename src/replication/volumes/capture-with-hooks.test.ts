@@ -3,6 +3,7 @@ import { hooks, never, pod } from '../../../test/support/hooks/region.ts';
 import { manualClock } from '../../../test/support/manual-clock.ts';
 import { type MemoryCluster, memoryCluster } from '../../../test/support/memory-cluster.ts';
 import { anObject } from '../../../test/support/objects.ts';
+import { moverWithoutBucket } from '../../../test/support/services.ts';
 import { silent } from '../../../test/support/silent-log.ts';
 import { textAt } from '../../api/fields.ts';
 import { drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
@@ -106,6 +107,7 @@ function setup({ acts = () => {}, strategy = 'SnapshotHandle', driver = 'csi.tes
     clock,
     log: silent,
     trials: createDriverKnowledge(clock),
+    mover: moverWithoutBucket({ clock, log: silent }),
     creator: { owner: { namespace: 'dr', name: 'shop', uid: 'uid-1' }, store: 'here' },
   };
   const spec = drScenarioSpec.parse({

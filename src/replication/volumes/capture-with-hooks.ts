@@ -7,12 +7,13 @@ import { between } from '../../domain/base/time.ts';
 import { withStoppedDatabases } from '../../domain/data/databases/guarantee.ts';
 import { preparingHook } from '../../domain/data/volumes/pvc-users.ts';
 import { isCopied } from '../../domain/data/volumes/storage.ts';
-import { type PointVolume } from '../../domain/objects/point-format/point.ts';
+import type { PointVolume } from '../../domain/objects/point-format/point.ts';
 import { linkAbort } from '../../system/runtime/deadline.ts';
 import { withCaptureHooks } from '../hooks/hook-order.ts';
 import { captureVolumes, type Settled, type VolumeCaptureResult } from './capture-volumes.ts';
 import { directProblems } from './direct-read.ts';
 import {
+  type Incomplete,
   incomplete,
   planVolumeCapture,
   stillLocked,
@@ -26,7 +27,7 @@ export type HookedVolumeCapture =
       /** Failures of hooks with `onFailure: Continue`, and of the search for databases. */
       readonly warnings: readonly string[];
     })
-  | Extract<VolumeCaptureResult, { kind: 'incomplete' }>;
+  | Incomplete;
 
 /** @throws KubeError, after which any snapshots are deleted, now or by a later prune */
 export async function captureVolumesWithHooks(

@@ -212,12 +212,8 @@ export async function endRetention(
   if (labels[KEPT_LABEL] === undefined && (policy === undefined || policy === reclaimPolicyOf(volume)))
     return;
   const spec = { persistentVolumeReclaimPolicy: policy ?? annotations[POLICY_ANNOTATION] };
-  await cluster.mergePatch(
-    PERSISTENT_VOLUMES,
-    metadata,
-    { metadata: { resourceVersion, ...UNMARKED }, spec },
-    signal,
-  );
+  const patch = { metadata: { resourceVersion, ...UNMARKED }, spec };
+  await cluster.mergePatch(PERSISTENT_VOLUMES, metadata, patch, signal);
 }
 
 /** @throws KubeError */

@@ -1,6 +1,9 @@
 import * as fc from 'fast-check';
-import { expect, test } from 'vitest';
-import { contentName } from './kinds.ts';
+import { expect, it, test } from 'vitest';
+import { anObject } from '../../../test/support/objects.ts';
+import { partialCluster } from '../../../test/support/region.ts';
+import { KubeError, type KubeErrorCode } from '../../system/kube/errors.ts';
+import { contentName, mayCreate } from './kinds.ts';
 
 const POINT = 'dr-shop-20261123120000';
 
@@ -35,3 +38,15 @@ function split(words: readonly string[], [first, second]: readonly [number, numb
   );
   return { namespace, name, point };
 }
+
+const check = (code: KubeErrorCode) =>
+  mayCreate(
+    anObject('Pod', 'shop/trial'),
+    partialCluster('west', { create: () => Promise.reject(new KubeError(code, code, { cluster: 'west' })) }),
+    new AbortController().signal,
+  );
+
+it('infers the permission only from an error that comes after authorization', async () => {
+  expect(await check('Invalid')).toBe(true);
+  await expect(check('Unauthorized')).rejects.toMatchObject({ code: 'Unauthorized' });
+});

@@ -1,6 +1,6 @@
 /** The kinds that volume replication uses, the labels and names of the objects it creates, and facts about PVCs. */
 import { textAt } from '../../api/fields.ts';
-import { type KubeObject } from '../../api/object.ts';
+import type { KubeObject } from '../../api/object.ts';
 import {
   boundedName,
   distinctName,
@@ -10,7 +10,11 @@ import {
   scenarioLabel,
 } from '../../api/ownership.ts';
 import { isRawBlock } from '../../domain/data/mover/block-copy.ts';
+import { repositoryPrefix } from '../../domain/data/mover/repository.ts';
 import type { PointManifest } from '../../domain/objects/point-format/point.ts';
+import type { Cluster } from '../../system/kube/cluster.ts';
+import { KubeError } from '../../system/kube/errors.ts';
+import { orRejection } from '../../system/request-outcome.ts';
 import { isOwn, type Owner } from '../points/ownership-marker.ts';
 
 export const SNAPSHOT_GROUP = 'snapshot.storage.k8s.io';
@@ -186,3 +190,41 @@ export function volumeNameOf(pvc: KubeObject | undefined): string | undefined {
 export function hasVolume(pvc: KubeObject): boolean {
   return volumeNameOf(pvc) !== undefined && textAt(pvc, 'status', 'phase') !== 'Pending';
 }
+
+/**
+ * Checks with a server-side dry run whether Antipode has the RBAC permission to create an object.
+ * @param trial need not be valid, and its namespace need not exist, because authorization is checked first
+ * @throws KubeError if the cluster is unreachable
+ */
+export async function mayCreate(trial: KubeObject, cluster: Cluster, signal: AbortSignal): Promise<boolean> {
+  const error = await orRejection(cluster.create(trial, signal, { dryRun: true }));
+  if (!(error instanceof KubeError)) return true;
+  // These requests never reached authorization.
+  if (error.code === 'Unauthorized' || error.code === 'UntrustedCertificate') throw error;
+  return error.denial !== 'rbac';
+}
+
+export const DRY_RUN_NAME = 'antipode-may-create';
+
+/** Identifies the repository of a mover object. The process lab runs Pods that have it. */
+export const MOVER_LABEL = 'antipode.dev/mover';
+/** On a PersistentVolume that the mover filled. Its PVC keeps this repository, even if a transform renames it. */
+export const REPOSITORY_ANNOTATION = 'antipode.dev/repository';
+
+/** On a staging volume that was set aside. Only the scenario that its value identifies deletes it. */
+export const ASIDE_LABEL = 'antipode.dev/set-aside';
+
+/**
+ * The mover's labels and annotations, which restores, replicators and cleanup also read.
+ * The annotation is on the PersistentVolume because tenants can edit a PVC.
+ */
+export function recordedRepository(
+  { owner }: Pick<PointOwner, 'owner'>,
+  volume: KubeObject | undefined,
+): string | undefined {
+  const recorded = volume?.metadata.annotations?.[REPOSITORY_ANNOTATION];
+  return recorded?.startsWith(repositoryPrefix(owner)) === true ? recorded : undefined;
+}
+
+/** On a second PersistentVolume for existing storage. The chart lets the operator delete only these. */
+export const ALIAS_LABEL = 'antipode.dev/alias';

@@ -1,5 +1,6 @@
 /** Reads the PersistentVolumes behind PVCs, and sets their reclaim policy. */
 
+import { textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { KEPT_LABEL, PURPOSE_LABEL } from '../../api/ownership.ts';
 import { nodesAttaching } from '../../domain/data/volumes/attachments.ts';
@@ -8,9 +9,8 @@ import { mayDelete, type Permit, reclaimPolicyOf } from '../../domain/executions
 import { MOVER_NAMESPACE } from '../../domain/objects/own-names.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { getOne, listOf, patchOne } from '../../system/kube/requests.ts';
-import { PERSISTENT_VOLUMES } from '../../system/kube/resource-types.ts';
-import { ATTACHMENT, volumeNameOf } from './kinds.ts';
-import { ALIAS_LABEL } from './labels.ts';
+import { PERSISTENT_VOLUMES, STORAGE_CLASSES } from '../../system/kube/resource-types.ts';
+import { ALIAS_LABEL, ATTACHMENT, volumeNameOf } from './kinds.ts';
 
 /** On a staging PVC: the UID of the volume that was provisioned for its predecessor, and that a hand-over gave back. */
 export const TAKEN_BACK_ANNOTATION = 'antipode.dev/taken-back';
@@ -34,6 +34,10 @@ export async function volumeOfClaim(
   return name === undefined ? undefined : getOne(region, PERSISTENT_VOLUMES, { name }, signal);
 }
 
+/** @returns undefined also if there is no name, or it is empty. @throws KubeError */
+export const storageClassNamed = async (name: string | undefined, region: Cluster, signal: AbortSignal) =>
+  name === undefined || name === '' ? undefined : getOne(region, STORAGE_CLASSES, { name }, signal);
+
 /** The other volumes that use the folder of this one. @throws KubeError */
 export async function volumesInFolderOf(
   volume: KubeObject,
@@ -56,13 +60,9 @@ export async function deleteVolume(
   signal: AbortSignal,
   also?: { readonly metadata: object; readonly spec: object },
 ): Promise<void> {
+  const patch = { ...also, spec: { ...also?.spec, persistentVolumeReclaimPolicy: 'Delete' } };
   if (also !== undefined || reclaimPolicyOf(volume) !== 'Delete')
-    await patchOne(
-      region,
-      volume,
-      { ...also, spec: { ...also?.spec, persistentVolumeReclaimPolicy: 'Delete' } },
-      signal,
-    );
+    await patchOne(region, volume, patch, signal);
 }
 
 /** @throws KubeError */
@@ -112,3 +112,7 @@ export async function findAttachedAliases(
   const attachments = objects.some(wasAttached) ? await listOf(region, ATTACHMENT, {}, signal) : [];
   return (one) => wasAttached(one) && nodesAttaching(one.metadata.name, attachments).length > 0;
 }
+
+/** Whether the volume outlives its PVC. */
+export const isRetained = (volume: KubeObject | undefined): boolean =>
+  textAt(volume, 'spec', 'persistentVolumeReclaimPolicy') === 'Retain';

@@ -1,14 +1,20 @@
 /**
- * Plans how a recovery point's PVCs are copied: reads both regions and chooses a method for each PVC. This is slow
- * and may reject the capture, so it runs before hooks freeze anything.
+ * Plans how a recovery point's PVCs are copied: reads both regions, chooses a method for each PVC and finds the
+ * databases on them. This is slow and may reject the capture, so it runs before hooks freeze anything.
  */
+
+import { objectKey } from '../../api/object.ts';
 import type { MethodName } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { type Clock, type Millis, parseDuration, type Tick } from '../../domain/base/time.ts';
+import type { PvcCopy } from '../../domain/data/databases/copy-plan.ts';
 import { carriedForward, type LastCopies, shortWaits } from '../../domain/data/volumes/carry-forward.ts';
+import { METHOD_TRAITS } from '../../domain/data/volumes/methods.ts';
 import { snapshotTimeoutOf } from '../../domain/data/volumes/snapshots.ts';
-import { chosenMethod } from '../../domain/data/volumes/strategy.ts';
+import { chosenMethod, snapshotFor } from '../../domain/data/volumes/strategy.ts';
+import { isLiveCopyAllowed, pvcNameFromKey } from '../../domain/data/volumes/unprotected.ts';
 import type { Log } from '../../system/runtime/log.ts';
-import { type DatabaseCapture } from '../databases/database-capture.ts';
+import { DatabaseCapture } from '../databases/database-capture.ts';
+import { type Database, findDatabases } from '../databases/find-databases.ts';
 import {
   assignmentsOf,
   type Choices,
@@ -23,8 +29,8 @@ import type { PointOwner } from './kinds.ts';
 import type { CopyContext, PreparedCopy, Problems } from './methods/method.ts';
 import { byMethod } from './methods/methods.ts';
 import type { MoverDeps } from './mover/access.ts';
-import { planDatabases, searchDatabases } from './plan-databases.ts';
 import type { DriverKnowledge } from './snapshot/driver-knowledge.ts';
+import { type GroupContext, possibleGroups } from './snapshot/groups.ts';
 import { reserveSpace, type SpaceRequest } from './snapshot/reserve-space.ts';
 import type { SnapshotRequest } from './snapshot/snapshots.ts';
 
@@ -33,7 +39,7 @@ export interface VolumeDeps {
   readonly log: Log;
   readonly trials: DriverKnowledge;
   readonly creator: PointOwner;
-  readonly mover?: MoverDeps | undefined;
+  readonly mover: MoverDeps;
 }
 
 export interface VolumeCaptureRequest
@@ -116,12 +122,7 @@ export async function planVolumeCapture(
   const databases = await planDatabases(choices, members, planning, signal);
   await databases.removeLeftoverLocks(signal);
   if (databases.stuckLocks.length > 0) return stillLocked(databases);
-  const context = {
-    ...planning,
-    limits,
-    locked: databases.awaitedClaims,
-    online: databases.online,
-  };
+  const context = { ...planning, limits, locked: databases.awaitedClaims, online: databases.online };
   const prepared: Batch<PreparedCopy>[] = [];
   for (let round = 0; round <= databases.lastRound; round += 1)
     for (const { name, method, items } of assignedIn(round, choices, databases)) {
@@ -189,3 +190,66 @@ export const stillLocked = ({ stuckLocks }: DatabaseCapture): Incomplete => ({
   messages: stuckLocks,
   isDatabaseLocked: true,
 });
+
+// Finds the databases on the PVCs of a capture, and tells their profiles how each PVC is copied.
+
+type Request = Pick<FactsRequest, 'spec' | 'previous'> & GroupContext;
+
+const withData = (choices: Choices) =>
+  [...choices].filter(
+    ([, { choice }]) =>
+      choice.kind !== 'shared' &&
+      (choice.kind !== 'exclude' || (choice.hasData && choice.onPurpose !== true)),
+  );
+
+/** @throws the signal's reason */
+function searchDatabases(
+  choices: Choices,
+  { spec, regions, previous = [] }: Request,
+  signal: AbortSignal,
+): ReturnType<typeof findDatabases> {
+  const wanted = withData(choices);
+  const users = regions.isSourceFenced === true ? [] : wanted.flatMap(([, { surveyed }]) => surveyed.users);
+  const pods = [...new Map(users.map((pod) => [objectKey(pod), pod])).values()];
+  const [claims, cluster] = [new Set(wanted.map(([claim]) => claim)), regions.source];
+  return findDatabases({ pods, claims, spec: spec.replication.databases, cluster, previous }, signal);
+}
+
+/** @throws KubeError */
+async function planDatabases(
+  choices: Choices,
+  databases: readonly Database[],
+  request: Request & { readonly clock: Clock },
+  signal: AbortSignal,
+): Promise<DatabaseCapture> {
+  const { regions, clock, previous = [] } = request;
+  const { replication } = request.spec;
+  const copies = new Map<string, PvcCopy>();
+  for (const [claim, { choice, surveyed }] of withData(choices)) {
+    const method = chosenMethod(choice);
+    if (method === undefined) continue;
+    const stage = snapshotFor(choice) === undefined ? 'copies' : 'snapshots';
+    const isLive = stage === 'copies' && METHOD_TRAITS[method].readsLiveVolume;
+    const isAtomic = surveyed.properties.atomicSnapshots && !isLive;
+    const needsNoLock =
+      surveyed.isQuiesced ||
+      (!isAtomic &&
+        surveyed.facts.avoidsSnapshot !== true &&
+        isLiveCopyAllowed(pvcNameFromKey(claim), replication, 'Database'));
+    copies.set(claim, {
+      stage,
+      isAtomic,
+      needsNoLock,
+      users: surveyed.users,
+      isReadByMover: method === 'Mover' && stage === 'copies',
+    });
+  }
+  const mayUseGroups = databases.flatMap((one) => one.claims).length > 1;
+  const groups = mayUseGroups ? await possibleGroups(snapshotRequestsOf(choices), request, signal) : [];
+  for (const { namespace, name, members } of groups)
+    for (const claim of members.map((member) => objectKey(member.claim))) {
+      const copy = copies.get(claim);
+      if (copy !== undefined) copies.set(claim, { ...copy, snapshotGroup: `${namespace}/${name}` });
+    }
+  return new DatabaseCapture(databases, copies, { cluster: regions.source, clock }, previous);
+}

@@ -21,8 +21,7 @@ import type { NO_TASK } from '../../domain/data/mover/waiting.ts';
 import { MOVER_NAMESPACE } from '../../domain/objects/own-names.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { sharedClient } from '../../system/kube/confined-cluster.ts';
-import { createIfAbsent } from '../../system/kube/create-if-absent.ts';
-import { getOne, listOf } from '../../system/kube/requests.ts';
+import { createIfAbsent, getOne, listOf } from '../../system/kube/requests.ts';
 import { EVENTS, SECRETS } from '../../system/kube/resource-types.ts';
 import { tolerationsIn } from '../../system/kube/tolerations.ts';
 

@@ -3,7 +3,7 @@ import type { Instant } from '../../domain/base/time.ts';
 import type { Alert } from '../../domain/views/notify/alertmanager-alerts.ts';
 import { cloudEventOf } from '../../domain/views/notify/formats.ts';
 import type { Notice } from '../../domain/views/notify/notification.ts';
-import type { AddressesOf } from '../../system/dns/host-addresses.ts';
+import type { AddressesOf } from '../../system/dns/resolver.ts';
 import type { Message, Post, Posted } from './post.ts';
 import { webhookHeaders } from './sign.ts';
 

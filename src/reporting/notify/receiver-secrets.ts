@@ -1,7 +1,7 @@
 /** Reads the Secrets that receivers refer to. They are not cached, so a rotation takes effect with the next message. */
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
-import { secretReader } from '../../system/kube/secrets.ts';
+import { secretReader } from '../../system/kube/requests.ts';
 
 export type SecretValues = Readonly<Record<string, string>>;
 

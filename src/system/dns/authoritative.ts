@@ -2,7 +2,7 @@
  * Queries the authoritative servers of a hostname directly, bypassing every cache. This is the only reliable way to
  * verify that a DNS record has been switched.
  */
-import { lookup } from 'node:dns/promises';
+import { lookup, resolveCname, resolveNs } from 'node:dns/promises';
 import { type Millis, seconds } from '../../domain/base/time.ts';
 import type { ServerReply, ServerView } from '../../domain/graph/dns/classify-answers.ts';
 import {
@@ -11,8 +11,7 @@ import {
   type TxtNaming,
   type TxtOwnership,
 } from '../../domain/graph/dns/switch-readiness.ts';
-import { nameServers } from './name-servers.ts';
-import { query, valuesOf, withResolver } from './query.ts';
+import { query, valuesOf, withResolver } from './resolver.ts';
 
 export interface Authority {
   /**
@@ -44,12 +43,11 @@ export function authority({ timeout }: { readonly timeout: Millis }): Authority 
   return {
     async ask(hostname, servers, signal) {
       const list = await serversOf(hostname, servers);
-      return Promise.all(
-        list.map(async (server) => ({
-          server: server.label,
-          reply: await queryServer(server, hostname, timeout, signal),
-        })),
-      );
+      const ask = async (server: Server) => ({
+        server: server.label,
+        reply: await queryServer(server, hostname, timeout, signal),
+      });
+      return Promise.all(list.map(ask));
     },
     async claims(hostname, { authoritativeServers, ...naming }, signal) {
       const list = await serversOf(hostname, authoritativeServers);
@@ -137,3 +135,32 @@ async function ownershipRecordsFrom(
 
 /** Time one query to one authoritative DNS server may take. */
 export const DNS_QUERY_TIMEOUT = seconds(2);
+
+/** Resolver queries. Each rejects if there is no such record. */
+export interface Lookups {
+  readonly resolveNs: (name: string) => Promise<readonly string[]>;
+  readonly resolveCname: (name: string) => Promise<readonly string[]>;
+}
+
+/**
+ * Finds the authoritative servers of a hostname: the NS records of the closest enclosing zone.
+ * @param lookups Default: the system resolver
+ */
+export async function nameServers(
+  hostname: string,
+  lookups: Lookups = { resolveNs, resolveCname },
+): Promise<readonly string[]> {
+  const labels = hostname.replace(/^\*\./, '').split('.');
+  while (labels.length > 1) {
+    const name = labels.join('.');
+    // If the NS lookup fails for any reason, continue with the parent domain until the zone cut is found.
+    // A name with a CNAME is never a zone apex, and a resolver would return the NS records of the CNAME's target.
+    const [servers, aliases] = await Promise.all([
+      lookups.resolveNs(name).catch(() => []),
+      lookups.resolveCname(name).catch(() => []),
+    ]);
+    if (servers.length > 0 && aliases.length === 0) return servers.toSorted((a, b) => (a < b ? -1 : 1));
+    labels.shift();
+  }
+  return [];
+}

@@ -5,7 +5,7 @@
 import type { KubeObject, ObjectRef } from '../../api/object.ts';
 import type { Instant, Millis } from '../../domain/base/time.ts';
 import type { Grant } from '../../domain/records/access/grant.ts';
-import type { CredentialsExpiry } from './client/credentials-expiry.ts';
+import type { CredentialsExpiry } from './client/certificates.ts';
 import type { Key } from './controller/reconciler.ts';
 import type { KubeError } from './errors.ts';
 

@@ -1,9 +1,12 @@
 /** Requests for kinds that a cluster may not serve, lists across namespaces, and writes with preconditions. */
+
+import { type Fields, fieldsAt } from '../../api/fields.ts';
 import { groupOf, type KubeObject } from '../../api/object.ts';
 import { inParallel } from '../runtime/parallel.ts';
 import type { Cluster, ListOptions, ResourceType } from './cluster.ts';
 import type { Key } from './controller/reconciler.ts';
 import { KubeError, type KubeErrorCode } from './errors.ts';
+import { SECRETS } from './resource-types.ts';
 
 export interface KindName {
   readonly group: string;
@@ -56,6 +59,35 @@ export async function getOne(
 ): Promise<KubeObject | undefined> {
   const type = await typeOf(cluster, kind, signal);
   return type === undefined ? undefined : cluster.get(type, key, signal);
+}
+
+/** Like {@link getOne}, but refreshes discovery if the kind is missing, and accepts an apiVersion. @throws KubeError */
+export async function findOne(
+  cluster: Cluster,
+  kind: Parameters<Cluster['typeFor']>[0],
+  key: Key,
+  signal: AbortSignal,
+): Promise<KubeObject | undefined> {
+  const type = await cluster.typeFor(kind, signal);
+  return type && cluster.get(type, key, signal);
+}
+
+/** Deletes whichever object has this name. Does nothing if the kind is not served. @throws KubeError */
+export async function removeNamed(cluster: Cluster, kind: KindName, key: Key, signal: AbortSignal) {
+  const type = await typeOf(cluster, kind, signal);
+  if (type !== undefined) await cluster.remove(type, key, signal);
+}
+
+/** Patches whichever object has this name. @returns undefined if the kind is not served. @throws KubeError */
+export async function patchNamed(
+  cluster: Cluster,
+  kind: KindName,
+  key: Key,
+  patch: object,
+  signal: AbortSignal,
+) {
+  const type = await typeOf(cluster, kind, signal);
+  return type && cluster.mergePatch(type, key, patch, signal);
 }
 
 /** Like {@link removeExactly}, but discovers the type and skips an object that is terminating. @throws KubeError */
@@ -114,3 +146,29 @@ export const removeExactly = (
   signal: AbortSignal,
 ): Promise<boolean> =>
   cluster.remove(type, metadata, signal, metadata.uid === undefined ? {} : { uid: metadata.uid });
+
+/**
+ * An idempotent create.
+ * Creates the object and ignores AlreadyExists. @throws KubeError
+ */
+export async function createIfAbsent(
+  object: KubeObject,
+  cluster: Cluster,
+  signal: AbortSignal,
+): Promise<void> {
+  await unlessCode(cluster.create(object, signal), 'AlreadyExists', undefined);
+}
+
+/**
+ * Reads Secrets of one namespace without a cache, for values that are rarely needed and must be current.
+ * The reader returns the base64-encoded data, or undefined if the Secret does not exist. It throws KubeError.
+ */
+export function secretReader(
+  cluster: Pick<Cluster, 'get'>,
+  namespace: string,
+): (name: string, signal: AbortSignal) => Promise<Fields | undefined> {
+  return async (name, signal) => {
+    const secret = await cluster.get(SECRETS, { namespace, name }, signal);
+    return secret === undefined ? undefined : (fieldsAt(secret, 'data') ?? {});
+  };
+}

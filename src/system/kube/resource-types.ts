@@ -59,3 +59,7 @@ export const POD_CONTROLLERS = [
   DAEMON_SETS,
   namespaced('', 'ReplicationController'),
 ];
+
+/** The name in RBAC rules and in Velero's files, such as `deployments.apps`. */
+export const qualifiedResource = ({ group, resource }: Pick<ResourceType, 'group' | 'resource'>): string =>
+  group === '' ? resource : `${resource}.${group}`;

@@ -157,3 +157,10 @@ function describeExcess(
     ...remedies,
   ].join(' ');
 }
+
+/** For a process that reads one scenario once: all objects stay in the heap, and no limit applies. */
+export function unlimitedMemory(): Memory {
+  const none = { total: Infinity, inMemory: Infinity };
+  const values = { offload: (object: KubeObject) => object, problem: () => undefined };
+  return createMemory(values, { scenario: none, operator: none });
+}

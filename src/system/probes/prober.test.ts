@@ -14,8 +14,7 @@ import { millis, seconds } from '../../domain/base/time.ts';
 import type { ProbeOutcome } from '../../domain/executions/health/probe-history.ts';
 import { systemClock } from '../clock.ts';
 import { proberFor } from './prober.ts';
-import { resolveHost } from './resolve.ts';
-import { systemNetwork } from './system-network.ts';
+import { resolveHost, systemNetwork } from './system-network.ts';
 
 const cleanups: (() => void | Promise<void>)[] = [];
 afterEach(async () => {

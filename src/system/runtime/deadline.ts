@@ -142,6 +142,20 @@ export async function openWithin<T>(
   }
 }
 
+/**
+ * Resolves to the error if `work` fails with the expected class.
+ * @throws any other error, and every error once `signal` has aborted
+ */
+export const orError = <T, E extends Error>(
+  work: Promise<T>,
+  expected: abstract new (...args: never[]) => E,
+  signal?: AbortSignal,
+): Promise<T | E> =>
+  work.catch((error: unknown) => {
+    if (error instanceof expected && signal?.aborted !== true) return error;
+    throw error;
+  });
+
 /** Waits for `promise`, or until `signal` aborts. @throws the signal's reason */
 export function orAborted<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
   return new Promise((resolve, reject) => {

@@ -5,9 +5,8 @@ import { numberAt, textAt } from '../../api/fields.ts';
 import type { AzureStoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
 import { blobEndpoint, bucketUrl } from '../../domain/objects/point-format/store-url.ts';
 import { type BlobClient, blobStore } from './blob-store.ts';
-import { type AzureCredentials, readAzureCredentials } from './credentials.ts';
 import type { S3Deps } from './s3.ts';
-import { createAccess } from './secrets.ts';
+import { type AzureCredentials, readAzureCredentials } from './secrets.ts';
 import type { Store } from './store.ts';
 
 const FIELD = 'spec.replication.store.azure';
@@ -15,17 +14,14 @@ const BLOCK_BYTES = 4 * 1024 * 1024;
 const CONCURRENT_BLOCKS = 2;
 
 export function azureStore(spec: AzureStoreSpec, deps: S3Deps): Store {
-  const read = (signal: AbortSignal) => readAzureCredentials(spec.credentialsSecret, deps.secrets, signal);
   const statusOf = (error: unknown) => numberAt(error, 'statusCode');
   return blobStore(
     {
       location: `${bucketUrl({ azure: spec })}/`,
       field: FIELD,
       prefix: spec.prefix,
-      access: createAccess(
-        { field: FIELD, read, connect: (credentials) => connect(spec, credentials) },
-        deps.clock,
-      ),
+      read: (signal) => readAzureCredentials(spec.credentialsSecret, deps.secrets, signal),
+      connect: (credentials) => connect(spec, credentials),
       statusOf,
       isMissingObject: (error) =>
         statusOf(error) === 404 &&

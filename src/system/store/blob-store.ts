@@ -9,7 +9,7 @@ import { orAborted, withinDeadline } from '../runtime/deadline.ts';
 import { limitedChunks, type RateLimiter } from './rate-limit.ts';
 import { retrying } from './retry.ts';
 import type { S3Deps } from './s3.ts';
-import { type Access, withFreshCredentials } from './secrets.ts';
+import { type AccessSetup, createAccess, withFreshCredentials } from './secrets.ts';
 import {
   type ByteRange,
   checkKey,
@@ -41,7 +41,6 @@ export interface BlobService {
   /** The store's field in the spec, for messages. */
   readonly field: string;
   readonly prefix: string | undefined;
-  readonly access: Access<BlobClient>;
   /** The HTTP status of an SDK error; undefined if there was no response. */
   readonly statusOf: (error: unknown) => number | undefined;
   /** Whether a 404 is about the object rather than the bucket. */
@@ -53,13 +52,14 @@ export interface BlobService {
 /** Neither SDK has an idle timeout. This ends a request that hangs, and is ample for the few MiB that one carries. */
 const REQUEST_TIMEOUT = minutes(2);
 
-export function blobStore(service: BlobService, deps: Pick<S3Deps, 'clock' | 'random'>): Store {
-  const { location, access, statusOf, isMissingObject } = service;
+export function blobStore<Credentials extends object>(
+  service: BlobService & AccessSetup<Credentials, BlobClient>,
+  deps: Pick<S3Deps, 'clock' | 'random'>,
+): Store {
+  const { location, statusOf, isMissingObject } = service;
+  const access = createAccess(service, deps.clock);
   const folder = service.prefix === undefined ? '' : `${service.prefix}/`;
-  const nameOf = (key: string): string => {
-    checkKey(key);
-    return folder + key;
-  };
+  const nameOf = (key: string): string => folder + checkKey(key);
   const isRejection = (error: unknown): boolean => [401, 403].includes(statusOf(error) ?? 0);
   const isTransient = (error: unknown): boolean =>
     !(error instanceof StoreError) && [408, 429, 500, 502, 503, 504, undefined].includes(statusOf(error));
@@ -72,13 +72,9 @@ export function blobStore(service: BlobService, deps: Pick<S3Deps, 'clock' | 'ra
       withinDeadline(deps.clock, REQUEST_TIMEOUT, signal, (bounded) =>
         orAborted(work(client, bounded), bounded),
       );
+    const withCredentials = () => withFreshCredentials(access, isRejection, attempt, signal);
     try {
-      return await retrying(
-        () => withFreshCredentials(access, isRejection, attempt, signal),
-        isTransient,
-        deps,
-        signal,
-      );
+      return await retrying(withCredentials, isTransient, deps, signal);
     } catch (error) {
       signal.throwIfAborted();
       const result = expected(error);

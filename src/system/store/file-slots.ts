@@ -5,7 +5,7 @@
  * instead of hanging too.
  */
 import type { Clock, Millis } from '../../domain/base/time.ts';
-import { linkAbort, onAbort, orAborted } from '../runtime/deadline.ts';
+import { FINISHED, linkAbort, onAbort, orAborted } from '../runtime/deadline.ts';
 import { StoreError } from './store.ts';
 
 /** libuv's default when UV_THREADPOOL_SIZE is not set. */
@@ -98,7 +98,7 @@ function runInSlot<T>(
   const ended = new AbortController();
   let rest: Promise<unknown> = outcome;
   const end = (): Promise<unknown> => {
-    ended.abort(ENDED);
+    ended.abort(FINISHED);
     return rest;
   };
   // A waiting caller gets the outcome below. An outcome that arrives after the caller has left is dropped.
@@ -121,9 +121,6 @@ function runInSlot<T>(
   const unfollow = linkAbort(signal, gaveUp);
   return orAborted(outcome, gaveUp.signal).finally(unfollow);
 }
-
-/** A shared abort reason. Creating an Error with its stack each time would cost as much as all other bookkeeping. */
-const ENDED = new Error('ended');
 
 async function acquire(
   state: State,

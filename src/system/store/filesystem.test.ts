@@ -11,8 +11,7 @@ import { manualClock } from '../../../test/support/manual-clock.ts';
 import { directoryStore } from '../../../test/support/store/directory-store.ts';
 import { minutes, seconds } from '../../domain/base/time.ts';
 import { createFileSlots, DEFAULT_THREADS } from './file-slots.ts';
-import { filesystemStore } from './filesystem.ts';
-import { explainFilesystemError } from './filesystem-errors.ts';
+import { explainFilesystemError, filesystemStore } from './filesystem.ts';
 import { createRateLimiter, MAX_CHUNK_BYTES } from './rate-limit.ts';
 import { InvalidKeyError, type Store, StoreError } from './store.ts';
 

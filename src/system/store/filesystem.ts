@@ -9,9 +9,68 @@ import { type Millis, minutes } from '../../domain/base/time.ts';
 import type { Random } from '../runtime/backoff.ts';
 import type { FileSlots } from './file-slots.ts';
 import { type Files, filesOf, type OpenFile } from './files.ts';
-import { explainFilesystemError, hasCode } from './filesystem-errors.ts';
 import { limitedChunks, type RateLimiter } from './rate-limit.ts';
-import { checkKey, checkPrefix, isSegment, type Store, StoreError } from './store.ts';
+import { checkKey, checkPrefix, isSegment, type Store, StoreError, type StoreErrorCode } from './store.ts';
+
+// Translates file system errors into store errors that give the cause and the fix.
+
+/** Whether `error` is a system error with one of these codes, e.g. `ENOENT`. */
+function hasCode(error: unknown, ...codes: readonly string[]): boolean {
+  return error instanceof Error && 'code' in error && codes.includes(String(error.code));
+}
+
+interface Explanation {
+  readonly codes: readonly string[];
+  readonly code: StoreErrorCode;
+  readonly what: string;
+  readonly remedy: string;
+}
+
+const EXPLANATIONS: readonly Explanation[] = [
+  {
+    codes: ['ENOSPC', 'EDQUOT'],
+    code: 'StoreFull',
+    what: 'has no space left',
+    remedy: 'enlarge its volume, free space, or lower spec.replication.keep',
+  },
+  {
+    codes: ['EROFS'],
+    code: 'StoreReadOnly',
+    what: 'is on a read-only file system',
+    remedy: 'mount its volume writable',
+  },
+  {
+    codes: ['EACCES', 'EPERM'],
+    code: 'StoreReadOnly',
+    what: 'is not readable or writable by the operator',
+    remedy: "give the operator's user access to it (fsGroup of its Pod)",
+  },
+  {
+    codes: ['ENOTSUP', 'EOPNOTSUPP', 'ENOSYS', 'EMLINK'],
+    code: 'StoreMisconfigured',
+    what: 'is on a file system without hard links',
+    remedy: 'use a volume of another type, e.g. ext4, XFS or NFS',
+  },
+  {
+    codes: ['ENOENT', 'ENOTDIR'],
+    code: 'StoreNotFound',
+    what: 'is missing and cannot be created',
+    remedy: 'mount a volume there, or correct spec.replication.store.filesystem.path',
+  },
+];
+
+/** Converts a system error in the directory `root` to a StoreError. Aborts and store errors pass unchanged. */
+export function explainFilesystemError(error: unknown, root: string): unknown {
+  if (!(error instanceof Error) || !('syscall' in error)) return error;
+  const found = EXPLANATIONS.find(({ codes }) => hasCode(error, ...codes));
+  const { code, what, remedy } = found ?? {
+    code: 'StoreUnavailable',
+    what: 'cannot be used',
+    remedy: "check the volume's own logs",
+  };
+  const detail = 'code' in error ? ` (${String(error.code)})` : '';
+  return new StoreError(code, `store directory ${root} ${what}${detail}: ${remedy}`, { cause: error });
+}
 
 /** Parts of keys may not start with a dot, so no key can name a file in here. */
 const STAGING = '.staging';
@@ -41,36 +100,21 @@ export function filesystemStore(path: string, random: Random, slots: FileSlots):
       throw explainFilesystemError(error, root);
     }
   };
+  const pathOf = (key: string): string => join(root, checkKey(key));
+  const store = (key: string, fill: Fill, publish: Publish, signal: AbortSignal): Promise<boolean> =>
+    guarded(signal, (files) => write(files, root, checkKey(key), fill, publish, random));
   const put = async (key: string, chunks: Chunks, signal: AbortSignal, limiter?: RateLimiter) => {
-    checkKey(key);
-    await guarded(signal, (files) =>
-      write(files, root, key, filledWith(chunks, signal, limiter), publishByRename, random),
-    );
+    await store(key, filledWith(chunks, signal, limiter), publishByRename, signal);
   };
   return {
     location: `file://${root}`,
     put: (key, body, signal, limiter) => put(key, [body], signal, limiter),
     putStream: put,
-    create: async (key, body, signal) => {
-      checkKey(key);
-      return guarded(signal, (files) =>
-        write(files, root, key, filledWith([body], signal), publishIfAbsent, random),
-      );
-    },
-    copy: async (from, to, signal) => {
-      checkKey(from);
-      checkKey(to);
-      const fill = copiedFrom(join(root, from));
-      return guarded(signal, (files) => write(files, root, to, fill, publishByRename, random));
-    },
-    get: async (key, signal) => {
-      checkKey(key);
-      return guarded(signal, (files) => read(files, join(root, key), (file) => file.read()));
-    },
-    getRange: async (key, range, signal) => {
-      checkKey(key);
-      return guarded(signal, (files) => read(files, join(root, key), (file) => file.readRange(range)));
-    },
+    create: (key, body, signal) => store(key, filledWith([body], signal), publishIfAbsent, signal),
+    copy: async (from, to, signal) => store(to, copiedFrom(pathOf(from)), publishByRename, signal),
+    get: (key, signal) => guarded(signal, (files) => read(files, pathOf(key), (file) => file.read())),
+    getRange: (key, range, signal) =>
+      guarded(signal, (files) => read(files, pathOf(key), (file) => file.readRange(range))),
     list: async (prefix, signal) => {
       checkPrefix(prefix);
       return guarded(signal, async (files) => {
@@ -78,10 +122,7 @@ export function filesystemStore(path: string, random: Random, slots: FileSlots):
         return (await walk(files, root, folder, prefix.slice(folder.length))).toSorted();
       });
     },
-    remove: async (key, signal) => {
-      checkKey(key);
-      await guarded(signal, (files) => erase(files, root, key));
-    },
+    remove: (key, signal) => guarded(signal, (files) => erase(files, root, checkKey(key))),
   };
 }
 
@@ -154,14 +195,12 @@ async function publishByRename(files: Files, staged: string, target: string): Pr
 
 /** Hard-links the staged file to the target. The file system lets only one writer succeed. */
 async function publishIfAbsent(files: Files, staged: string, target: string): Promise<boolean> {
-  try {
-    await inDirectory(files, target, () => files.link(staged, target));
-    await files.unlink(staged);
-    return true;
-  } catch (error) {
-    if (hasCode(error, 'EEXIST')) return false;
-    throw error;
-  }
+  const isLinked = await succeeds(
+    inDirectory(files, target, () => files.link(staged, target)),
+    'EEXIST',
+  );
+  if (isLinked) await files.unlink(staged);
+  return isLinked;
 }
 
 async function inDirectory(files: Files, target: string, work: () => Promise<void>): Promise<void> {
@@ -196,7 +235,7 @@ async function openStaged(
  * Deletes old staged files. Their age is measured against a newly created file, because the volume's server sets
  * the timestamps and its clock may be hours off from ours.
  */
-async function removeLeftovers(files: Files, staging: string, reference: Dated): Promise<void> {
+async function removeLeftovers(files: Files, staging: string, reference: Stats): Promise<void> {
   for (const name of await files.readdir(staging)) {
     const path = join(staging, name);
     const found = await unless(files.stat(path), 'ENOENT');
@@ -204,8 +243,6 @@ async function removeLeftovers(files: Files, staging: string, reference: Dated):
       await unlinkIfExists(files, path);
   }
 }
-
-type Dated = Pick<Stats, 'mtimeMs'>;
 
 /** Creates a directory and its missing parents, and flushes each new entry to disk. */
 async function makeDirectory(files: Files, path: string): Promise<void> {

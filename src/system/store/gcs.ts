@@ -6,27 +6,23 @@ import type { GcsStoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
 import type { GoogleCredentials } from '../../domain/data/mover/task.ts';
 import { bucketUrl } from '../../domain/objects/point-format/store-url.ts';
 import { type BlobClient, blobStore } from './blob-store.ts';
-import { readGoogleCredentials } from './credentials.ts';
 import type { S3Deps } from './s3.ts';
-import { createAccess } from './secrets.ts';
-import { type Store } from './store.ts';
+import { readGoogleCredentials } from './secrets.ts';
+import type { Store } from './store.ts';
 
 const FIELD = 'spec.replication.store.gcs';
 /** Without a chunk size, a stream that fails midway could be stored as a complete object. */
 const CHUNK_BYTES = 8 * 1024 * 1024;
 
 export function gcsStore(spec: GcsStoreSpec, deps: S3Deps): Store {
-  const read = (signal: AbortSignal) => readGoogleCredentials(spec.credentialsSecret, deps.secrets, signal);
   const statusOf = (error: unknown) => numberAt(error, 'code') ?? numberAt(error, 'status');
   return blobStore(
     {
       location: `${bucketUrl({ gcs: spec })}/`,
       field: FIELD,
       prefix: spec.prefix,
-      access: createAccess(
-        { field: FIELD, read, connect: (credentials) => connect(spec, credentials) },
-        deps.clock,
-      ),
+      read: (signal) => readGoogleCredentials(spec.credentialsSecret, deps.secrets, signal),
+      connect: (credentials) => connect(spec, credentials),
       statusOf,
       // A missing bucket looks the same, but listings and writes report it.
       isMissingObject: (error) => statusOf(error) === 404,

@@ -274,7 +274,7 @@ export const REDACTED = '[redacted]';
 const MAX_SERVER_MESSAGE_LENGTH = 300;
 
 /**
- * The message of an S3 error response. s3-access.ts has removed the credentials of Secrets. Long words with a digit go
+ * The message of an S3 error response. s3.ts has removed the credentials of Secrets. Long words with a digit go
  * too: they are signatures, tokens or the operator's own keys, or request IDs that would change the status each time.
  */
 function serverMessage(error: Error): string | undefined {

@@ -2,15 +2,15 @@
  * Uploads a body to S3, in one request or as a multipart upload, optionally rate-limited. The object is not visible
  * until it is complete.
  */
-import { createHash, type Hash } from 'node:crypto';
+
+import { createHash } from 'node:crypto';
 import { Readable } from 'node:stream';
-import type { CompletedPart, PutObjectCommandInput } from '@aws-sdk/client-s3';
+import type { CompletedPart, PutObjectCommandInput, S3 } from '@aws-sdk/client-s3';
+import { definedFields } from '../../api/fields.ts';
 import { type Clock, seconds } from '../../domain/base/time.ts';
 import { withDeadline } from '../runtime/deadline.ts';
 import { contentMd5 } from './content-md5.ts';
-import type { RateLimiter } from './rate-limit.ts';
-import { rateLimitedBody } from './rate-limited-body.ts';
-import type { S3Connection } from './s3-access.ts';
+import { type RateLimiter, rateLimitedBody } from './rate-limit.ts';
 import { isNamed, sdkErrorOf } from './s3-errors.ts';
 
 /** S3 takes at most 10,000 parts, each but the last of 5 MiB or more. */
@@ -26,8 +26,8 @@ export type Target = Pick<
   'Bucket' | 'Key' | 'ServerSideEncryption' | 'SSEKMSKeyId' | 'IfNoneMatch'
 >;
 
-/** Runs one request, with retries. */
-export type Request = <T>(work: (connected: S3Connection) => Promise<T>) => Promise<T>;
+/** Runs one request, with retries. `options` carries the signal that cancels it. */
+export type Request = <T>(work: (s3: S3, options: { abortSignal: AbortSignal }) => Promise<T>) => Promise<T>;
 
 /** What an upload needs to reach the server. */
 export interface UploadDeps {
@@ -43,10 +43,6 @@ export interface Upload {
   readonly target: Target;
   readonly body: Uint8Array;
   readonly limiter?: RateLimiter | undefined;
-}
-
-export interface StreamedUpload extends Omit<Upload, 'body'> {
-  readonly chunks: AsyncIterable<Uint8Array>;
 }
 
 interface PartedUpload extends Omit<Upload, 'body'> {
@@ -69,21 +65,17 @@ export async function upload(
   if (body.byteLength > PART_SIZE)
     return uploadParts({ target, parts: partsOfBody(body), limiter }, deps, signal);
   const whole = { ...target, ...contentMd5(body) };
-  await deps.requestWith(signal)(({ library, client }) =>
-    client.send(new library.PutObjectCommand({ ...whole, ...bodyOf(body, limiter, signal) }), {
-      abortSignal: signal,
-    }),
+  await deps.requestWith(signal)((s3, options) =>
+    s3.putObject({ ...whole, ...bodyOf(body, limiter, signal) }, options),
   );
 }
 
 /** @throws what the requests or `chunks` throw; the key is then unchanged */
-export function uploadStream(
-  { chunks, ...rest }: StreamedUpload,
+export const uploadStream = (
+  { chunks, ...rest }: Omit<Upload, 'body'> & { readonly chunks: AsyncIterable<Uint8Array> },
   deps: UploadDeps,
   signal: AbortSignal,
-): Promise<void> {
-  return uploadParts({ ...rest, parts: partsOfStream(chunks) }, deps, signal);
-}
+): Promise<void> => uploadParts({ ...rest, parts: partsOfStream(chunks) }, deps, signal);
 
 function* partsOfBody(body: Uint8Array): Generator<Uint8Array> {
   const size = Math.max(PART_SIZE, Math.ceil(body.byteLength / MAX_PARTS));
@@ -112,89 +104,51 @@ async function* partsOfStream(chunks: AsyncIterable<Uint8Array>): AsyncGenerator
   yield part.subarray(0, filled);
 }
 
-async function uploadParts(whole: PartedUpload, deps: UploadDeps, signal: AbortSignal): Promise<void> {
+async function uploadParts(
+  { target, parts, limiter }: PartedUpload,
+  deps: UploadDeps,
+  signal: AbortSignal,
+): Promise<void> {
   const request = deps.requestWith(signal);
-  const { Bucket, Key, IfNoneMatch, ...encryption } = whole.target;
-  const started = await request(({ library, client }) =>
-    client.send(new library.CreateMultipartUploadCommand({ Bucket, Key, ...encryption }), {
-      abortSignal: signal,
-    }),
+  const { Bucket, Key, IfNoneMatch, ...encryption } = target;
+  const started = await request((s3, options) =>
+    s3.createMultipartUpload({ Bucket, Key, ...encryption }, options),
   );
   const uploadRef = { Bucket, Key, UploadId: started.UploadId };
   const sent = createHash('sha256');
   let isSent = false;
   try {
-    const MultipartUpload = { Parts: await sendParts(uploadRef, whole, sent, request, signal) };
+    const Parts: CompletedPart[] = [];
+    for await (const part of parts) {
+      sent.update(part);
+      const numbered = { ...uploadRef, PartNumber: Parts.length + 1, ...contentMd5(part) };
+      const { ETag } = await request((s3, options) =>
+        s3.uploadPart({ ...numbered, ...bodyOf(part, limiter, signal) }, options),
+      );
+      Parts.push({ PartNumber: numbered.PartNumber, ETag });
+    }
     isSent = true;
-    const condition = IfNoneMatch === undefined ? {} : { IfNoneMatch };
-    await request(({ library, client }) =>
-      client.send(
-        new library.CompleteMultipartUploadCommand({ ...uploadRef, ...condition, MultipartUpload }),
-        {
-          abortSignal: signal,
-        },
-      ),
-    );
+    const whole = { ...uploadRef, ...definedFields({ IfNoneMatch }), MultipartUpload: { Parts } };
+    await request((s3, options) => s3.completeMultipartUpload(whole, options));
   } catch (error) {
     // If the response to a successful first attempt was lost, the retry finds no upload.
     const isUnknown = isSent && isNamed(sdkErrorOf(error), 'NoSuchUpload');
-    if (isUnknown && (await storedSha256(whole.target, request, signal)) === sent.digest('hex')) return;
+    if (isUnknown && (await storedSha256(target, request)) === sent.digest('hex')) return;
     // Report the original error. Leftover parts are invisible, and a lifecycle rule of the bucket can delete them.
-    await abortUpload(uploadRef, deps).catch(() => undefined);
+    // The abort has its own signal, because a cancelled upload would otherwise leave billable parts.
+    await withDeadline(deps.clock, ABORT_TIMEOUT, new AbortController().signal, (bounded) =>
+      deps.requestWith(bounded)((s3, options) => s3.abortMultipartUpload(uploadRef, options)),
+    ).catch(() => undefined);
     throw error;
   }
 }
 
-function storedSha256(
-  { Bucket, Key }: Target,
-  request: Request,
-  signal: AbortSignal,
-): Promise<string | undefined> {
-  return request(async ({ library, client }) => {
-    const { Body } = await client.send(new library.GetObjectCommand({ Bucket, Key }), {
-      abortSignal: signal,
-    });
+function storedSha256({ Bucket, Key }: Target, request: Request): Promise<string | undefined> {
+  return request(async (s3, options) => {
+    const { Body } = await s3.getObject({ Bucket, Key }, options);
     if (!(Body instanceof Readable)) return undefined;
     const hash = createHash('sha256');
     for await (const chunk of Body as AsyncIterable<Uint8Array>) hash.update(chunk);
     return hash.digest('hex');
   });
-}
-
-/** Aborts the multipart upload with its own signal. A cancelled upload would otherwise leave billable parts. */
-function abortUpload(uploadRef: UploadRef, { requestWith, clock }: UploadDeps): Promise<unknown> {
-  return withDeadline(clock, ABORT_TIMEOUT, new AbortController().signal, (abortSignal) =>
-    requestWith(abortSignal)(({ library, client }) =>
-      client.send(new library.AbortMultipartUploadCommand(uploadRef), { abortSignal }),
-    ),
-  );
-}
-
-interface UploadRef {
-  readonly Bucket: string | undefined;
-  readonly Key: string | undefined;
-  readonly UploadId: string | undefined;
-}
-
-/** @param sent is updated with every part */
-async function sendParts(
-  uploadRef: UploadRef,
-  whole: PartedUpload,
-  sent: Hash,
-  request: Request,
-  signal: AbortSignal,
-): Promise<CompletedPart[]> {
-  const parts: CompletedPart[] = [];
-  for await (const part of whole.parts) {
-    sent.update(part);
-    const PartNumber = parts.length + 1;
-    const numbered = { ...uploadRef, PartNumber, ...contentMd5(part) };
-    const { ETag } = await request(({ library, client }) =>
-      client.send(new library.UploadPartCommand({ ...numbered, ...bodyOf(part, whole.limiter, signal) }), {
-        abortSignal: signal,
-      }),
-    );
-    parts.push({ PartNumber, ETag });
-  }
-  return parts;
 }

@@ -3,30 +3,141 @@
  * so this module only adds retries for transient errors and reloads the credentials when they are rejected.
  */
 
-import type { _Object as S3Object } from '@aws-sdk/client-s3';
-import type { Fields } from '../../api/fields.ts';
+import { Agent as HttpAgent } from 'node:http';
+import type { S3, S3ClientConfig, _Object as S3Object } from '@aws-sdk/client-s3';
+import { fieldsAt, textAt } from '../../api/fields.ts';
 import type { S3StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
 import type { ProxyFor } from '../../domain/base/proxy.ts';
-import type { Clock } from '../../domain/base/time.ts';
+import { type Clock, type Instant, instant, seconds } from '../../domain/base/time.ts';
+import { proxiedHttpsAgent } from '../kube/client/tunnel.ts';
 import type { Random } from '../runtime/backoff.ts';
+import { contentMd5 } from './content-md5.ts';
+import { signRateLimitedBody } from './rate-limit.ts';
 import { retrying } from './retry.ts';
-import { type S3Access, s3Access } from './s3-access.ts';
 import {
   concernsCredentials,
   explainS3,
   isNamed,
   isTransientS3Error,
+  REDACTED,
   sdkErrorOf,
   statusOf,
 } from './s3-errors.ts';
 import { type Request, type Target, type UploadDeps, upload, uploadStream } from './s3-upload.ts';
-import { s3Versions } from './s3-versions.ts';
-import { withFreshCredentials } from './secrets.ts';
-import { checkKey, checkPrefix, isSegment, type Store, StoreError } from './store.ts';
+import {
+  type Access,
+  type AwsCredentials,
+  createAccess,
+  readSettings,
+  type S3Settings,
+  type SecretReader,
+  withFreshCredentials,
+} from './secrets.ts';
+import {
+  checkKey,
+  checkPrefix,
+  isSegment,
+  type Store,
+  StoreError,
+  type Version,
+  type Versions,
+} from './store.ts';
+
+// Creates the S3 client for one bucket from the scenario and its Secrets, and recreates it when a Secret is rotated.
+// The AWS SDK is loaded on first use, so that installations with only filesystem stores never pay for it.
+
+type S3Access = Access<S3>;
+const CONNECT_TIMEOUT = seconds(5);
+/** How long a connection may be idle during a request. */
+const IDLE_TIMEOUT = seconds(15);
+/** Enough for one connection for each concurrent capture, with some to spare. */
+const MAX_SOCKETS = 32;
+
+export function s3Access(
+  spec: S3StoreSpec,
+  secrets: SecretReader,
+  clock: Pick<Clock, 'tick'>,
+  proxyFor?: ProxyFor,
+): S3Access {
+  const connect = async (settings: S3Settings): Promise<S3> => {
+    const library = await import('@aws-sdk/client-s3');
+    const client = new library.S3(configOf(spec, settings, proxyFor));
+    client.middlewareStack.add(
+      (next, { commandName }) =>
+        (request) => {
+          signRateLimitedBody(request.input, request.request);
+          if (commandName === 'PutObjectRetentionCommand') addContentMd5(request.request);
+          return next(request);
+        },
+      { step: 'build', name: 'addDigests' },
+    );
+    client.middlewareStack.add(
+      (next) => (request) =>
+        next(request).catch((error: unknown) => Promise.reject(withoutCredentials(error, settings))),
+      { step: 'initialize', name: 'withoutCredentials' },
+    );
+    return client;
+  };
+  const read = (signal: AbortSignal) => readSettings(spec, secrets, signal);
+  return createAccess({ field: 'spec.replication.store.s3', read, connect }, clock);
+}
+
+/** A server may quote the request. Even the access key ID is removed, because the two keys are easily swapped. */
+function withoutCredentials(error: unknown, { credentials }: S3Settings): unknown {
+  if (!(error instanceof Error) || statusOf(error) === undefined) return error;
+  for (const value of [credentials?.sessionToken, credentials?.secretAccessKey, credentials?.accessKeyId])
+    if (value !== undefined) error.message = error.message.replaceAll(value, REDACTED);
+  return error;
+}
+
+/** Resolves the SDK's default credentials, such as a profile or single sign-on. */
+export async function awsCredentials(region: string): Promise<AwsCredentials> {
+  const library = await import('@aws-sdk/client-s3');
+  return new library.S3Client({ region }).config.credentials();
+}
+
+const quiet = (): void => undefined;
+
+function configOf(
+  { region, endpoint, forcePathStyle }: S3StoreSpec,
+  settings: S3Settings | undefined,
+  proxyFor: ProxyFor | undefined,
+): S3ClientConfig {
+  const agent = { keepAlive: true, maxSockets: MAX_SOCKETS };
+  const ca = settings?.authority === undefined ? {} : { ca: settings.authority };
+  return {
+    region,
+    forcePathStyle,
+    ...(endpoint === undefined ? {} : { endpoint }),
+    ...(settings?.credentials === undefined ? {} : { credentials: settings.credentials }),
+    // Retries happen in retry.ts, where a signal can interrupt the backoff.
+    maxAttempts: 1,
+    // The signed payload hash already verifies each body. Servers that do not support trailing checksums
+    // would store them as part of the object.
+    requestChecksumCalculation: 'WHEN_REQUIRED',
+    responseChecksumValidation: 'WHEN_REQUIRED',
+    // With `Expect: 100-continue`, the SDK opens a new connection for each upload, without our CA certificate.
+    expectContinueHeader: false,
+    // Errors are thrown to the caller. By default the SDK would also print them to the console.
+    logger: { debug: quiet, info: quiet, warn: quiet, error: quiet },
+    requestHandler: {
+      connectionTimeout: CONNECT_TIMEOUT,
+      socketTimeout: IDLE_TIMEOUT,
+      httpAgent: new HttpAgent(agent),
+      httpsAgent: proxiedHttpsAgent(proxyFor, { ...agent, ...ca }),
+    },
+  };
+}
+
+/** The SDK sends only a CRC32, which some servers do not accept. The body exists only once it has built the request. */
+function addContentMd5(request: unknown): void {
+  const [body, headers] = [textAt(request, 'body'), fieldsAt(request, 'headers')];
+  const digest = body === undefined ? undefined : contentMd5(Buffer.from(body)).ContentMD5;
+  if (headers !== undefined && digest !== undefined) Object.assign(headers, { 'content-md5': digest });
+}
 
 export interface S3Deps {
-  /** Reads the data (base64) of a Secret in the operator's namespace; undefined when there is no such Secret. */
-  readonly secrets: (name: string, signal: AbortSignal) => Promise<Fields | undefined>;
+  readonly secrets: SecretReader;
   readonly clock: Clock;
   readonly random: Random;
   /** For S3 only. The Azure and Google SDKs read HTTPS_PROXY themselves. */
@@ -41,22 +152,16 @@ export function s3Store(spec: S3StoreSpec, deps: S3Deps): Store {
   const access = s3Access(spec, deps.secrets, deps.clock, deps.proxyFor);
   const { bucket, endpoint } = spec;
   const folder = spec.prefix === undefined ? '' : `${spec.prefix}/`;
-  const objectOf = (key: string) => {
-    checkKey(key);
-    return { Bucket: bucket, Key: folder + key };
-  };
+  const objectOf = (key: string) => ({ Bucket: bucket, Key: folder + checkKey(key) });
   const targetOf = (key: string): Target => ({ ...objectOf(key), ...encryptionOf(spec) });
   const requestWith = requester(spec, access, deps);
   const uploadDeps = { requestWith, clock: deps.clock };
   const download = async (key: string, range: { readonly Range?: string }, signal: AbortSignal) => {
     const object = { ...objectOf(key), ...range };
-    return unlessMissing<Uint8Array | undefined>(
-      () =>
-        requestWith(signal)(async ({ library, client }) => {
-          const { Body } = await client.send(new library.GetObjectCommand(object), { abortSignal: signal });
-          return Body?.transformToByteArray();
-        }),
-      undefined,
+    return unlessMissing(
+      requestWith(signal)(async (s3, options) =>
+        (await s3.getObject(object, options)).Body?.transformToByteArray(),
+      ),
     );
   };
   const getRange: Store['getRange'] = async (key, { offset, length }, signal) => {
@@ -69,9 +174,17 @@ export function s3Store(spec: S3StoreSpec, deps: S3Deps): Store {
   };
   const sizes: NonNullable<Store['sizes']> = async (prefix, signal) => {
     checkPrefix(prefix);
-    const all = await listAll({ Bucket: bucket, Prefix: folder + prefix }, requestWith(signal), signal);
-    const own = [...all].map(([key, size]) => [key.slice(folder.length), size] as const);
-    return new Map(own.filter(([key]) => key.split('/').every(isSegment)));
+    const [place, found] = [
+      { Bucket: bucket, Prefix: folder + prefix },
+      new Map<string, number | undefined>(),
+    ];
+    let token: string | undefined;
+    do {
+      const page = await listPage(place, token, requestWith(signal));
+      for (const { Key = '', Size } of page.objects) found.set(Key.slice(folder.length), Size);
+      token = page.next;
+    } while (token !== undefined);
+    return new Map([...found].filter(([key]) => key.split('/').every(isSegment)));
   };
   return {
     location: `s3://${bucket}/${folder}${endpoint === undefined ? '' : ` at ${endpoint}`}`,
@@ -88,21 +201,16 @@ export function s3Store(spec: S3StoreSpec, deps: S3Deps): Store {
       const target = targetOf(to);
       // SeaweedFS calls the copy of a missing object invalid, and in a versioned bucket copies its delete marker.
       if ((await getRange(from, { offset: 0, length: 1 }, signal)) === undefined) return false;
-      return unlessMissing(async () => {
-        const CopySource = encodeURI(`${bucket}/${Key}`);
-        await requestWith(signal)(({ library, client }) =>
-          client.send(new library.CopyObjectCommand({ ...target, CopySource }), { abortSignal: signal }),
-        );
-        return true;
-      }, false);
+      const copy = { ...target, CopySource: encodeURI(`${bucket}/${Key}`) };
+      return (
+        (await unlessMissing(requestWith(signal)((s3, options) => s3.copyObject(copy, options)))) !==
+        undefined
+      );
     },
     versions: s3Versions({ bucket, folder, targetOf, requestWith }),
-    serverEncryption: async (key, signal) => {
-      const { ServerSideEncryption } = await requestWith(signal)(({ library, client }) =>
-        client.send(new library.HeadObjectCommand(objectOf(key)), { abortSignal: signal }),
-      );
-      return ServerSideEncryption;
-    },
+    serverEncryption: async (key, signal) =>
+      (await requestWith(signal)((s3, options) => s3.headObject(objectOf(key), options)))
+        .ServerSideEncryption,
     get: (key, signal) => download(key, {}, signal),
     getRange,
     list: async (prefix, signal) => [...(await sizes(prefix, signal)).keys()].toSorted(),
@@ -110,13 +218,7 @@ export function s3Store(spec: S3StoreSpec, deps: S3Deps): Store {
     remove: async (key, signal) => {
       const object = objectOf(key);
       // Some servers return NoSuchKey here, where AWS returns success.
-      await unlessMissing<unknown>(
-        () =>
-          requestWith(signal)(({ library, client }) =>
-            client.send(new library.DeleteObjectCommand(object), { abortSignal: signal }),
-          ),
-        undefined,
-      );
+      await unlessMissing(requestWith(signal)((s3, options) => s3.deleteObject(object, options)));
     },
   };
 }
@@ -134,13 +236,10 @@ export function requester(
   deps: S3Deps,
 ): (signal: AbortSignal) => Request {
   return (signal) => async (work) => {
+    const send = (s3: S3) => work(s3, { abortSignal: signal });
+    const attempt = () => withFreshCredentials(access, concernsCredentials, send, signal);
     try {
-      return await retrying(
-        () => withFreshCredentials(access, concernsCredentials, work, signal),
-        isTransientS3Error,
-        deps,
-        signal,
-      );
+      return await retrying(attempt, isTransientS3Error, deps, signal);
     } catch (error) {
       signal.throwIfAborted();
       throw explainS3(error, spec);
@@ -148,14 +247,10 @@ export function requester(
   };
 }
 
-async function unlessMissing<T>(work: () => Promise<T>, missing: T): Promise<T> {
-  try {
-    return await work();
-  } catch (error) {
-    if (isNamed(sdkErrorOf(error), 'NoSuchKey')) return missing;
-    throw error;
-  }
-}
+const unlessMissing = <T>(request: Promise<T>): Promise<T | undefined> =>
+  request.catch((error: unknown) =>
+    isNamed(sdkErrorOf(error), 'NoSuchKey') ? undefined : Promise.reject(error),
+  );
 
 /** The statuses for an unsupported conditional write: AWS would return 501, and others call the request invalid. */
 const UNSUPPORTED_CONDITION_STATUSES: ReadonlySet<number> = new Set([400, 405, 501]);
@@ -178,40 +273,108 @@ async function createNew(
   return true;
 }
 
-const invalidPagination = (bucket: string): StoreError =>
-  new StoreError(
-    'StoreUnavailable',
-    `bucket ${bucket} returned a truncated list without a usable continuation token: check the server's own logs, and upgrade it to a release that supports ListObjectsV2`,
-  );
-
-async function listAll(
-  folder: { readonly Bucket: string; readonly Prefix: string },
-  request: Request,
-  signal: AbortSignal,
-): Promise<ReadonlyMap<string, number | undefined>> {
-  const sizes = new Map<string, number | undefined>();
-  let token: string | undefined;
-  do {
-    const page = await listPage(folder, token, request, signal);
-    for (const { Key, Size } of page.objects) if (Key !== undefined) sizes.set(Key, Size);
-    token = page.next;
-  } while (token !== undefined);
-  return sizes;
-}
-
 /** `next` is undefined on the last page. @throws StoreError */
 export async function listPage(
   folder: { readonly Bucket: string; readonly Prefix: string },
   ContinuationToken: string | undefined,
   request: Request,
-  signal: AbortSignal,
 ): Promise<{ readonly objects: readonly S3Object[]; readonly next: string | undefined }> {
-  const page = await request(({ library, client }) =>
-    client.send(new library.ListObjectsV2Command({ ...folder, ContinuationToken }), { abortSignal: signal }),
-  );
+  const page = await request((s3, options) => s3.listObjectsV2({ ...folder, ContinuationToken }, options));
   // Some servers send an empty token with the last page, or repeat the token from the request.
   const next = page.IsTruncated === true ? (page.NextContinuationToken ?? '') : '';
   if (page.IsTruncated === true && (next === '' || next === ContinuationToken))
-    throw invalidPagination(folder.Bucket);
+    throw new StoreError(
+      'StoreUnavailable',
+      `bucket ${folder.Bucket} returned a truncated list without a usable continuation token: check the server's own logs, and upgrade it to a release that supports ListObjectsV2`,
+    );
   return { objects: page.Contents ?? [], next: next === '' ? undefined : next };
+}
+
+// Lists, restores and locks the object versions in an S3 bucket.
+
+export interface Bucket {
+  readonly bucket: string;
+  /** The store's prefix with its final slash, or empty. */
+  readonly folder: string;
+  readonly targetOf: (key: string) => Target;
+  readonly requestWith: (signal: AbortSignal) => Request;
+}
+
+const MODES = { Compliance: 'COMPLIANCE', Governance: 'GOVERNANCE' } as const;
+
+const ULID_DIGITS = '0123456789ABCDEFGHJKMNPQRSTVWXYZ';
+
+/**
+ * versitygw resets a version's LastModified when the version is superseded. Its version IDs are ULIDs, whose first ten
+ * digits are the time of the write.
+ */
+export function writtenAt(id: string, lastModified: Date | undefined): Instant {
+  if (!/^[0-7][0-9A-HJKMNP-TV-Z]{25}$/.test(id)) return instant(lastModified?.getTime() ?? 0);
+  const digits = id.slice(0, 10).split('');
+  return instant(digits.reduce((time, digit) => time * 32 + ULID_DIGITS.indexOf(digit), 0));
+}
+
+function s3Versions(place: Bucket): Versions {
+  const { bucket, folder, targetOf, requestWith } = place;
+  const objectOf = ({ key, id }: Version) => ({ Bucket: bucket, Key: folder + key, VersionId: id });
+  return {
+    list: (prefix, signal) => listVersions(place, prefix, signal),
+    get: (version, signal) =>
+      requestWith(signal)(async (s3, options) => {
+        const { Body } = await s3.getObject(objectOf(version), options);
+        return (await Body?.transformToByteArray()) ?? new Uint8Array();
+      }),
+    restore: async ({ key, id }, signal) => {
+      const CopySource = `${bucket}/${folder}${key}?versionId=${encodeURIComponent(id)}`;
+      // Otherwise SeaweedFS rejects the request as a copy of the object onto itself.
+      const copy = { ...targetOf(key), CopySource, MetadataDirective: 'REPLACE' } as const;
+      await requestWith(signal)((s3, options) => s3.copyObject(copy, options));
+    },
+    lock: async (version, mode, until, signal) => {
+      const request = requestWith(signal);
+      const object = objectOf(version);
+      try {
+        const Retention = { Mode: MODES[mode], RetainUntilDate: new Date(until) };
+        await request((s3, options) => s3.putObjectRetention({ ...object, Retention }, options));
+      } catch (error) {
+        if (![400, 403].includes(statusOf(sdkErrorOf(error)) ?? 0)) throw error;
+        // A lock cannot be shortened. The bucket's default retention may have set a longer one.
+        const existing = await request((s3, options) => s3.getObjectRetention(object, options)).catch(() =>
+          Promise.reject(error),
+        );
+        if ((existing.Retention?.RetainUntilDate?.getTime() ?? 0) < until) throw error;
+      }
+    },
+  };
+}
+
+async function listVersions(
+  { bucket, folder, requestWith }: Bucket,
+  prefix: string,
+  signal: AbortSignal,
+): Promise<readonly Version[]> {
+  checkPrefix(prefix);
+  // versitygw repeats a delete marker on the next page.
+  const versions = new Map<string, Version>();
+  let from: { readonly KeyMarker?: string | undefined; readonly VersionIdMarker?: string | undefined } = {};
+  for (;;) {
+    const input = { Bucket: bucket, Prefix: folder + prefix, ...from };
+    const page = await requestWith(signal)((s3, options) => s3.listObjectVersions(input, options));
+    for (const entries of [page.Versions, page.DeleteMarkers])
+      for (const entry of entries ?? []) {
+        const { Key = '', VersionId: id = 'null', LastModified, IsLatest: isLatest = false } = entry;
+        const [key, at] = [Key.slice(folder.length), writtenAt(id, LastModified)];
+        const isDeleteMarker = entries === page.DeleteMarkers;
+        if (key.split('/').every(isSegment))
+          versions.set(`${key} ${id}`, { key, id, at, isLatest, isDeleteMarker });
+      }
+    if (page.IsTruncated !== true) return [...versions.values()];
+    const next = { KeyMarker: page.NextKeyMarker, VersionIdMarker: page.NextVersionIdMarker };
+    if (next.KeyMarker === from.KeyMarker && next.VersionIdMarker === from.VersionIdMarker)
+      throw new StoreError(
+        'StoreUnavailable',
+        `bucket ${bucket} returned a truncated list of versions that cannot be continued: check the server's logs`,
+      );
+    from = next;
+  }
 }

@@ -158,12 +158,12 @@ export class InvalidKeyError extends Error {
 /** Whether `name` may be one part of a key: no `..`, nothing hidden, nothing that needs escaping anywhere. */
 export const isSegment = (name: string): boolean => SEGMENT.test(name);
 
-/** @throws InvalidKeyError unless `key` is a relative path of plain names: no `..`, no leading slash, no hidden file */
-export function checkKey(key: string): void {
-  if (key === '' || !key.split('/').every(isSegment))
-    throw new InvalidKeyError(
-      `"${key}" is not a valid store key: use names of letters, digits, ".", "_" and "-", joined by "/"`,
-    );
+/** Returns the key. @throws InvalidKeyError unless `key` is a relative path of plain names: no `..`, no leading slash, no hidden file */
+export function checkKey(key: string): string {
+  if (key.split('/').every(isSegment)) return key;
+  throw new InvalidKeyError(
+    `"${key}" is not a valid store key: use names of letters, digits, ".", "_" and "-", joined by "/"`,
+  );
 }
 
 /** @throws InvalidKeyError if the folder part of `prefix` is not a valid key */

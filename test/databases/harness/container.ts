@@ -8,7 +8,7 @@ import { text } from 'node:stream/consumers';
 import { promisify } from 'node:util';
 import { waitFor } from '../../../hack/harness/wait.ts';
 import type { KubeObject } from '../../../src/api/object.ts';
-import { ExecReader } from '../../../src/system/kube/client/exec-protocol.ts';
+import { ExecReader } from '../../../src/system/kube/client/exec.ts';
 import type { ExecRequest, ExecResult } from '../../../src/system/kube/cluster.ts';
 import { anObject } from '../../support/objects.ts';
 import { signalProcess, whileSuspended } from './processes.ts';

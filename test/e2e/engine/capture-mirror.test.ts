@@ -10,13 +10,14 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 
 import { untilEstablished } from '../../../hack/harness/definitions.ts';
 import type { Lab } from '../../../hack/lab/types.ts';
 import { type Clock, millis, tick } from '../../../src/domain/base/time.ts';
-import { REVERIFY_INTERVAL } from '../../../src/replication/capture/check-stored-point.ts';
+import { REVERIFY_INTERVAL } from '../../../src/replication/capture/capture-cache.ts';
 import type { CaptureResult, PublishedPoint } from '../../../src/replication/engine.ts';
 import { encryptedArchiveKey } from '../../../src/replication/points/layout.ts';
 import { createMirrors } from '../../../src/replication/source/mirrors.ts';
 import { systemClock } from '../../../src/system/clock.ts';
 import type { FailedApi } from '../../../src/system/kube/cluster.ts';
 import { NODES, SERVICES } from '../../../src/system/kube/resource-types.ts';
+import { unlimitedMemory } from '../../../src/system/memory/size-limits.ts';
 import { type AllServices, nativeEngine } from '../../support/services.ts';
 import { directoryStore } from '../../support/store/directory-store.ts';
 import { recordTiming } from '../../support/timing.ts';
@@ -102,7 +103,11 @@ beforeAll(async () => {
   lab = await getLab();
   directory = await mkdtemp(join(tmpdir(), 'antipode-e2e-'));
   client = testClient(await lab.source.linkedKubeconfig());
-  const mirrors = createMirrors({ clock, log: silent }, stopMirrors.signal, millis(500));
+  const mirrors = createMirrors(
+    { clock, log: silent, limit: unlimitedMemory().limits.scenario },
+    stopMirrors.signal,
+    millis(500),
+  );
   engine = nativeEngine({ store: directoryStore(directory), clock, log: silent, mirrors });
   await lab.source.kubectl(['create', 'namespace', namespace]);
   const names = Array.from({ length: OBJECTS }, (_, index) => `setting-${index}`);
@@ -339,7 +344,10 @@ describe('the first capture of a new process', () => {
       store: directoryStore(directory),
       clock,
       log: silent,
-      mirrors: createMirrors({ clock, log: silent }, AbortSignal.abort()),
+      mirrors: createMirrors(
+        { clock, log: silent, limit: unlimitedMemory().limits.scenario },
+        AbortSignal.abort(),
+      ),
     }).capture(
       { ...scenario, verified: digest },
       spec,

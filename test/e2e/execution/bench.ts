@@ -19,12 +19,13 @@ import { drExecutionReconciler } from '../../../src/controllers/dr-execution/con
 import { type ExecutionDeps, standaloneDeps } from '../../../src/controllers/dr-execution/deps.ts';
 import { createHookRuns } from '../../../src/controllers/dr-execution/running/hook-runs.ts';
 import { publishStatus, resourceOf } from '../../../src/controllers/resources.ts';
+import { platformReads } from '../../../src/controllers/shared-controllers.ts';
 import { seconds } from '../../../src/domain/base/time.ts';
 import { OPEN_TO_ALL } from '../../../src/domain/records/access/grant.ts';
 import { externalDnsPublisher } from '../../../src/recovery/dns/external-dns.ts';
 import { systemClock } from '../../../src/system/clock.ts';
 import { authority } from '../../../src/system/dns/authoritative.ts';
-import { hostResolver } from '../../../src/system/dns/resolve-host.ts';
+import { hostResolver } from '../../../src/system/dns/resolver.ts';
 import type { Cluster } from '../../../src/system/kube/cluster.ts';
 import type { Key, Reconcile } from '../../../src/system/kube/controller/reconciler.ts';
 import { NO_REPLICATOR_SERVICES } from '../../support/replicators.ts';
@@ -146,6 +147,7 @@ export async function setUp(
     storePlace: () => ({ filesystem: { path: store } }),
     replicatorServices: NO_REPLICATOR_SERVICES,
     announcer: externalDnsPublisher(objective),
+    platforms: platformReads(systemClock),
     authority: authority({ timeout: seconds(1) }),
     resolveHost: hostResolver({ timeout: seconds(1) }),
     hooks: createHookRuns({ hooks: { add: ignore }, executions: { add: ignore }, clock: systemClock }),

@@ -4,10 +4,7 @@ import type { LabCluster } from '../../../hack/lab/types.ts';
 import { millis, seconds } from '../../../src/domain/base/time.ts';
 import type { Cluster, Informer } from '../../../src/system/kube/cluster.ts';
 import { isAtMost } from '../../../src/system/kube/resource-version.ts';
-import {
-  DEFAULT_INFORMER_TIMING,
-  type InformerTiming,
-} from '../../../src/system/kube/watch/informer-state.ts';
+import { DEFAULT_INFORMER_TIMING, type InformerTiming } from '../../../src/system/kube/watch/informer.ts';
 import { getLab } from '../lab.ts';
 import {
   CONFIG_MAPS,

@@ -8,9 +8,8 @@ import { afterAll, assert, beforeAll, expect, test } from 'vitest';
 import { ADD_ON_TIMEOUT_MS } from '../../../hack/harness/add-on.ts';
 import { pathWithRestic } from '../../../hack/harness/mover-process.ts';
 import { REPOSITORIES } from '../../../src/domain/data/mover/repository.ts';
-import { FileHistory } from '../../../src/replication/points/file-history.ts';
 import { openRepository } from '../../../src/replication/points/restic-format.ts';
-import { planRepository } from '../../../src/replication/points/undelete-repository.ts';
+import { FileHistory, planRepository } from '../../../src/replication/points/undelete-repository.ts';
 import { Bucket, bucketStore } from '../../simulation/data/bucket.ts';
 import { directoryStore } from '../../support/store/directory-store.ts';
 

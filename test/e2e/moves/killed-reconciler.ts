@@ -8,12 +8,13 @@ import type { KubeObject } from '../../../src/api/object.ts';
 import { drExecutionReconciler } from '../../../src/controllers/dr-execution/controller.ts';
 import { type ExecutionDeps, standaloneDeps } from '../../../src/controllers/dr-execution/deps.ts';
 import { createHookRuns } from '../../../src/controllers/dr-execution/running/hook-runs.ts';
+import { platformReads } from '../../../src/controllers/shared-controllers.ts';
 import { seconds } from '../../../src/domain/base/time.ts';
 import { OPEN_TO_ALL } from '../../../src/domain/records/access/grant.ts';
 import { externalDnsPublisher } from '../../../src/recovery/dns/external-dns.ts';
 import { systemClock as clock } from '../../../src/system/clock.ts';
 import { authority } from '../../../src/system/dns/authoritative.ts';
-import { hostResolver } from '../../../src/system/dns/resolve-host.ts';
+import { hostResolver } from '../../../src/system/dns/resolver.ts';
 import type { Cluster } from '../../../src/system/kube/cluster.ts';
 import { clusterUid } from '../../../src/system/kube/cluster-uid.ts';
 import type { Key } from '../../../src/system/kube/controller/reconciler.ts';
@@ -153,6 +154,7 @@ function depsOf(
     storePlace: () => ({ filesystem: { path: world.storeDir } }),
     replicatorServices: NO_REPLICATOR_SERVICES,
     announcer: externalDnsPublisher(objective),
+    platforms: platformReads(clock),
     authority: authority({ timeout: seconds(1) }),
     resolveHost: hostResolver({ timeout: seconds(1) }),
     hooks: createHookRuns({ hooks: { add: ignore }, executions: { add: ignore }, clock }),

@@ -7,7 +7,7 @@ import { trustIssuers } from '../../../hack/lab/processes/cluster-files.ts';
 import { pki } from '../../../hack/lab/processes/control-plane-flags.ts';
 import type { LabCluster } from '../../../hack/lab/types.ts';
 import { tokenAudience } from '../../../src/api/region-identities.ts';
-import { claimsOf } from '../../../src/system/kube/client/credentials-expiry.ts';
+import { claimsOf } from '../../../src/system/kube/client/certificates.ts';
 
 const LIFETIME_SECONDS = 30;
 const DISCOVERY = '/.well-known/openid-configuration';

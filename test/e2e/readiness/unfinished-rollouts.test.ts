@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
 import type { Fields } from '../../../src/api/fields.ts';
-import { withRunningTemplates } from '../../../src/replication/points/running-templates.ts';
+import { withRunningTemplates } from '../../../src/replication/points/point-to-restore.ts';
 import type { Cluster } from '../../../src/system/kube/cluster.ts';
 import { nativeEngine } from '../../support/services.ts';
 import { directoryStore } from '../../support/store/directory-store.ts';

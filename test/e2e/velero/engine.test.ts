@@ -8,6 +8,7 @@ import type { OpenPoint, PublishedPoint } from '../../../src/replication/engine.
 import { veleroEngine } from '../../../src/replication/velero/engine.ts';
 import { settingsOf } from '../../../src/replication/velero/settings.ts';
 import type { Cluster } from '../../../src/system/kube/cluster.ts';
+import { unlimitedMemory } from '../../../src/system/memory/size-limits.ts';
 import { apply, clock, restoreAll, silent } from '../engine/support.ts';
 import { getLab } from '../lab.ts';
 import {
@@ -225,7 +226,7 @@ describe('capture failures', () => {
     if (settings === undefined) throw new Error('no settings');
     const clusters = { region: () => ({ kind: 'available' as const, cluster: regions.source }) };
     const elsewhere = veleroEngine(
-      { native, store, clusters, clock, log: silent },
+      { native, store, clusters, clock, log: silent, memory: unlimitedMemory(), objective: undefined },
       { ...settings, prefix: 'other/velero' },
     );
 

@@ -12,6 +12,7 @@ import type { ScenarioIdentity } from '../../../src/replication/scenario.ts';
 import { veleroEngine } from '../../../src/replication/velero/engine.ts';
 import { settingsOf } from '../../../src/replication/velero/settings.ts';
 import type { Clusters } from '../../../src/system/kube/cluster.ts';
+import { unlimitedMemory } from '../../../src/system/memory/size-limits.ts';
 import { s3Store } from '../../../src/system/store/s3.ts';
 import type { Store } from '../../../src/system/store/store.ts';
 import { type AllServices, nativeEngine } from '../../support/services.ts';
@@ -61,10 +62,8 @@ export function enginesOn(
       cluster: name === settings.sourceRegion ? regions.source : regions.recovery,
     }),
   };
-  return {
-    native,
-    engine: { ...native, ...veleroEngine({ native, store, clusters, clock: time, log: silent }, settings) },
-  };
+  const deps = { native, store, clusters, clock: time, log: silent, memory: unlimitedMemory() };
+  return { native, engine: { ...native, ...veleroEngine({ ...deps, objective: undefined }, settings) } };
 }
 
 export function storeOn({ s3 }: LabVelero): Store {

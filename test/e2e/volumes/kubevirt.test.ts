@@ -21,7 +21,7 @@ import { fenceRegion, removeFence } from '../../../src/recovery/fencing/fence.ts
 import { terminatePods, wakePods } from '../../../src/recovery/fencing/stop-pods.ts';
 import type { OpenPoint } from '../../../src/replication/engine.ts';
 import { drTestPoint } from '../../../src/replication/points/dr-test-point.ts';
-import { withRunningTemplates } from '../../../src/replication/points/running-templates.ts';
+import { withRunningTemplates } from '../../../src/replication/points/point-to-restore.ts';
 import type { Cluster } from '../../../src/system/kube/cluster.ts';
 import { aDataVolume, aLauncherOf, anInstanceOf, aPvcOf, aVm, MAC } from '../../support/kubevirt.ts';
 import { anObject, controlledBy } from '../../support/objects.ts';

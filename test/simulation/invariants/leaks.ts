@@ -1,7 +1,7 @@
 /** What Antipode creates for one task is removed after it. */
 
 import { parseJson, textAt } from '../../../src/api/fields.ts';
-import { ASIDE_LABEL } from '../../../src/replication/volumes/labels.ts';
+import { ASIDE_LABEL } from '../../../src/replication/volumes/kinds.ts';
 import { asideOwner } from '../../../src/replication/volumes/mover/marks.ts';
 import { type ModelCluster } from '../kubernetes/cluster.ts';
 import type { ApiObject } from '../kubernetes/objects.ts';

@@ -4,6 +4,7 @@ import type { DRExecutionStatus, StepStatus } from '../../../src/api/v1alpha1/dr
 import { drScenarioSpec } from '../../../src/api/v1alpha1/dr-scenario.ts';
 import { type ExecutionDeps, standaloneDeps } from '../../../src/controllers/dr-execution/deps.ts';
 import type { ActWorld } from '../../../src/controllers/dr-execution/gather.ts';
+import { platformReads } from '../../../src/controllers/shared-controllers.ts';
 import { type Clock, instant, tick } from '../../../src/domain/base/time.ts';
 import { OPEN_TO_ALL } from '../../../src/domain/records/access/grant.ts';
 import type { ApplyOutcome } from '../../../src/replication/apply-outcome.ts';
@@ -173,6 +174,7 @@ export const depsOf = (changes: Partial<ExecutionDeps> = {}): ExecutionDeps => (
   store: () => EMPTY_STORE,
   replicatorServices: NO_REPLICATOR_SERVICES,
   announcer: { announce: unexpected },
+  platforms: platformReads(clockOf()),
   authority: { ask: unexpected, claims: unexpected },
   resolveHost: unexpected,
   hooks: { stateOf: unexpected, forget: ignore },

@@ -6,6 +6,7 @@ import type { Placement } from '../../../src/api/v1alpha1/placement.ts';
 import { reconcileFences } from '../../../src/controllers/dr-scenario/fencing/reconcile-fences.ts';
 import { fencingRequestOf } from '../../../src/controllers/dr-scenario/fencing/request.ts';
 import { fencingView } from '../../../src/controllers/dr-scenario/fencing/view.ts';
+import { platformReads } from '../../../src/controllers/shared-controllers.ts';
 import { fenceBinding, fencePolicy } from '../../../src/recovery/fencing/policy.ts';
 import { KubeError } from '../../../src/system/kube/errors.ts';
 import { createSlots } from '../../../src/system/runtime/slots.ts';
@@ -90,6 +91,7 @@ export async function viewAfterFencing(
       returned: undefined,
       isGroupBusy: () => false,
       announcer: { announce: unexpected },
+      platforms: platformReads(manualClock()),
       clock: manualClock(),
       log: recordingLog(),
       ...servicesOf(unexpected),

@@ -1,6 +1,6 @@
 /** Runs exec requests as local processes, so that tests exercise the real shell scripts. */
 import { spawn } from 'node:child_process';
-import { ExecReader } from '../../../src/system/kube/client/exec-protocol.ts';
+import { ExecReader } from '../../../src/system/kube/client/exec.ts';
 import type { Exec } from './region.ts';
 
 /** An aborted request closes the standard input, as a lost connection does. */

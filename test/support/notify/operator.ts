@@ -10,7 +10,7 @@ import type { Clock } from '../../../src/domain/base/time.ts';
 import { OPEN_TO_ALL } from '../../../src/domain/records/access/grant.ts';
 import { type Post, poster } from '../../../src/reporting/notify/post.ts';
 import { systemClock } from '../../../src/system/clock.ts';
-import type { AddressesOf } from '../../../src/system/dns/host-addresses.ts';
+import type { AddressesOf } from '../../../src/system/dns/resolver.ts';
 import { keyFromText } from '../../../src/system/kube/controller/reconciler.ts';
 import { systemNetwork } from '../../../src/system/probes/system-network.ts';
 import type { MemoryCluster } from '../memory-cluster.ts';

@@ -3,7 +3,7 @@ import { gzipSync } from 'node:zlib';
 import { groupOf, type KubeObject, objectKey } from '../../../src/api/object.ts';
 import { writeArchive } from '../../../src/replication/points/archive.ts';
 import { archiveKey, extraKey } from '../../../src/replication/points/layout.ts';
-import { typeOf } from '../../../src/replication/velero/backup/archive-reader.ts';
+import { typeOf } from '../../../src/replication/velero/backup/assemble.ts';
 import { API_VERSION, GROUP } from '../../../src/replication/velero/settings.ts';
 import type { Cluster, FailedApi, ResourceType } from '../../../src/system/kube/cluster.ts';
 import type { KubeError } from '../../../src/system/kube/errors.ts';

@@ -8,6 +8,7 @@ import type { CaptureResult } from '../../../src/replication/engine.ts';
 import type { ScenarioIdentity } from '../../../src/replication/scenario.ts';
 import { veleroEngine } from '../../../src/replication/velero/engine.ts';
 import { settingsOf } from '../../../src/replication/velero/settings.ts';
+import { unlimitedMemory } from '../../../src/system/memory/size-limits.ts';
 import type { Store } from '../../../src/system/store/store.ts';
 import { type ManualClock, manualClock } from '../manual-clock.ts';
 import { anObject } from '../objects.ts';
@@ -60,10 +61,8 @@ export async function veleroWorld(): Promise<VeleroWorld> {
   });
   const engine = (): AllServices => {
     const native = nativeEngine({ store, clock, log: silent });
-    return {
-      ...native,
-      ...veleroEngine({ native, store, clusters: { region }, clock, log: silent }, settings),
-    };
+    const deps = { native, store, clusters: { region }, clock, log: silent, memory: unlimitedMemory() };
+    return { ...native, ...veleroEngine({ ...deps, objective: undefined }, settings) };
   };
   const { signal } = new AbortController();
   return {

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import type { Writable } from 'node:stream';
 import { type WebSocket, WebSocketServer } from 'ws';
 import { z } from 'zod';
-import { EXEC_PROTOCOL } from '../../../../src/system/kube/client/exec-protocol.ts';
+import { EXEC_PROTOCOL } from '../../../../src/system/kube/client/exec.ts';
 import { createAuthority, issueServer } from '../../pki/certificate.ts';
 import type { Component } from '../component.ts';
 import { LOOPBACK } from '../ports.ts';

@@ -2,12 +2,12 @@
  * Loads the key that signs reports from a Secret in the operator's namespace, and creates it on first use.
  * The Secret is read for every report, so a replaced key takes effect immediately.
  */
+
 import { textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
-import { createIfAbsent } from '../../../system/kube/create-if-absent.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
-import { secretReader } from '../../../system/kube/secrets.ts';
+import { createIfAbsent, secretReader } from '../../../system/kube/requests.ts';
 import { type KeyTexts, readPrivateKey, type SigningKey } from '../../../system/signing/keys.ts';
 
 export const REPORT_KEY_SECRET = 'antipode-report-key';

@@ -19,7 +19,7 @@ import { livePods } from '../../../recovery/fencing/stop-pods.ts';
 import { captureObstacle } from '../../../recovery/pvc-restore/unsettled.ts';
 import { type OpenPoint, PointDamagedError } from '../../../replication/engine.ts';
 import { summaryOf } from '../../../replication/points/list.ts';
-import { withRunningTemplates } from '../../../replication/points/running-templates.ts';
+import { withRunningTemplates } from '../../../replication/points/point-to-restore.ts';
 import { outcomeOf } from '../../../system/request-outcome.ts';
 import { cancelRead, readInBackground } from '../../background-read.ts';
 import { refusedCapture } from '../../dr-scenario/capture/capture-with-spec.ts';

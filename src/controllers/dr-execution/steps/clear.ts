@@ -25,8 +25,7 @@ import {
   isolatedPods,
   supersede,
 } from '../../../recovery/fencing/isolate-pods.ts';
-import { decideInTarget } from '../../../replication/restore/decide-in-target.ts';
-import { ownerChainOf } from '../../../replication/restore/owner-chain.ts';
+import { decideInTarget, ownerChainOf } from '../../../replication/restore/decide-in-target.ts';
 import { restoreFinishedJobs } from '../../../replication/restore/run-once.ts';
 import { MAX_PARALLEL_REQUESTS } from '../../../system/kube/requests.ts';
 import { inParallel } from '../../../system/runtime/parallel.ts';

@@ -78,7 +78,7 @@ export const fenceStep = ({ side: which, stage, closes, whenLost, work }: FenceS
     const stepTimeout = isOptional ? SOURCE_STEP_LIMIT : stepTimeoutOf(context.world.plan);
     const settings = dataSettingsOf(context);
     const fence = { cluster: access.cluster, scenario, stepTimeout, settings, move, side, placement };
-    const sparing = { place: fence, spec: context.world.acceptedSpec, clock: deps.clock };
+    const sparing = { place: fence, spec: context.world.acceptedSpec, deps };
     const run = async (bounded: AbortSignal): Promise<Observation> =>
       work({ ...fence, side: closes ? await withSpared(side, sparing, bounded) : side }, context, bounded);
     if (isOptional) return whileSourceAnswers(fence, context, signal, run);

@@ -12,7 +12,7 @@ import type { Observation } from '../../../domain/records/journal/reducer.ts';
 import { visitDeployers } from '../../../recovery/gitops/find-deployers.ts';
 import { isSuspendedByUser } from '../../../recovery/gitops/suspend.ts';
 import type { OpenPoint } from '../../../replication/engine.ts';
-import { createIfAbsent } from '../../../system/kube/create-if-absent.ts';
+import { createIfAbsent } from '../../../system/kube/requests.ts';
 import { NAMESPACES, SERVICE_ACCOUNTS } from '../../../system/kube/resource-types.ts';
 import { outcomeOf } from '../../../system/request-outcome.ts';
 import { autoscalingOf, cannotTakeOver } from '../../preflight/checks/guards.ts';

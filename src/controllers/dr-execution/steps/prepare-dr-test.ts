@@ -18,8 +18,7 @@ import { type DrTestSandbox, isolate } from '../../../recovery/dr-test/isolate.t
 import { isDrTestPoint } from '../../../replication/points/dr-test-point.ts';
 import { restoreFinishedJobs } from '../../../replication/restore/run-once.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
-import { createIfAbsent } from '../../../system/kube/create-if-absent.ts';
-import { getOne } from '../../../system/kube/requests.ts';
+import { createIfAbsent, getOne } from '../../../system/kube/requests.ts';
 import { SECRETS } from '../../../system/kube/resource-types.ts';
 import { outcomeOf } from '../../../system/request-outcome.ts';
 import { readPlatform } from '../../dr-scenario/feasibility/platform-survey.ts';

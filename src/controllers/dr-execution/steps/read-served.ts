@@ -4,7 +4,7 @@ import { seconds } from '../../../domain/base/time.ts';
 import { inStoreOf } from '../../../domain/data/points/point-data.ts';
 import { deletedPvcsInUse } from '../../../recovery/fencing/deleted-pvcs.ts';
 import { readSpared } from '../../../recovery/fencing/fence.ts';
-import { type Reading, savedReading, saveReading } from '../../../replication/capture/saved-reading.ts';
+import { type Reading, savedReading, saveReading } from '../../../replication/capture/baselines.ts';
 import { answerWithin } from '../../optional-read.ts';
 import { plannedSpec } from '../open-point.ts';
 import type { FenceContext } from './fencing.ts';

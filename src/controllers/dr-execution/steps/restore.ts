@@ -29,7 +29,7 @@ import { chosenPodIn, isParked, unpark } from '../../../recovery/fencing/stop-po
 import type { OpenPoint } from '../../../replication/engine.ts';
 import { droppedChoices } from '../../../replication/objects/choices.ts';
 import { restOfUnit, unitFailure } from '../../../replication/points/transformed-point.ts';
-import { isOptionalPermission } from '../../../replication/restore/denied-bindings.ts';
+import { isOptionalPermission } from '../../../replication/restore/blockers.ts';
 import { restoreFinishedJobs } from '../../../replication/restore/run-once.ts';
 import { stepState } from '../cache.ts';
 import { afterRestore, hookContextOf } from './after-restore.ts';

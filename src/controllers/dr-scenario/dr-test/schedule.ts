@@ -23,7 +23,7 @@ import {
 import { provenAtIn } from '../../../domain/executions/dr-test/tested-region.ts';
 import type { DrTestFacts } from '../../../reporting/metrics/state-metrics.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
-import { createIfAbsent } from '../../../system/kube/create-if-absent.ts';
+import { createIfAbsent } from '../../../system/kube/requests.ts';
 import { SCHEDULED_LABEL } from '../../executions.ts';
 import { resourceOf } from '../../resources.ts';
 import type { Decision } from '../decide.ts';

@@ -14,7 +14,7 @@ import { fencingStateOf } from '../../../domain/executions/fencing/state.ts';
 import { accessProblem } from '../../../domain/records/access/spec.ts';
 import { isProvided } from '../../../domain/records/scenario/facts.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
-import { createIfAbsent } from '../../../system/kube/create-if-absent.ts';
+import { createIfAbsent } from '../../../system/kube/requests.ts';
 import { isFailingOver } from '../../executions.ts';
 import { accessContextOf, identityOf, type ScenarioInputs } from '../inputs.ts';
 

@@ -181,7 +181,7 @@ export async function fenceEarlierRegions(
   const fenced: string[] = [];
   for (const side of sides) {
     const observed = observedIn(context, side.region);
-    const sparing = { place: observed.place, spec: context.request.spec, clock: context.deps.clock };
+    const sparing = { place: observed.place, spec: context.request.spec, deps: context.deps };
     const covered = await withSpared(side, sparing, signal);
     const { kind } = await fenceRegion(observed.place, placement, covered, signal);
     // A region stays listed while it runs a controller, which is stopped when its last user leaves.

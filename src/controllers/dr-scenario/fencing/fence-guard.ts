@@ -32,7 +32,8 @@ interface Guarded {
   readonly interval: Millis;
 }
 
-type GuardDeps = Deps<'objective' | 'clusters' | 'clock'> & JobQueues & { readonly follow: FollowFences };
+type GuardDeps = Deps<'objective' | 'clusters' | 'platforms' | 'clock'> &
+  JobQueues & { readonly follow: FollowFences };
 
 const INTERVAL = { repairing: seconds(1), idle: seconds(20) };
 const CHECK_TIMEOUT = seconds(15);
@@ -70,7 +71,7 @@ export function createFenceGuard(deps: GuardDeps): BackgroundJobs<GuardRequest, 
             objective.mergePatch(resourceOf(drExecutionKind), id, patch, bounded);
           // The steps report a region that does not answer.
           const answer = await answerWithin(clock, CHECK_TIMEOUT, signal, (bounded) =>
-            repair(held, { place, spec: request.spec, clock }, record, bounded),
+            repair(held, { place, spec: request.spec, deps }, record, bounded),
           );
           return answer.kind === 'answered' && answer.value ? [held.side.region] : [];
         }),

@@ -11,6 +11,7 @@ import { fenceBinding, fencePolicy } from '../../../recovery/fencing/policy.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
 import { createSlots } from '../../../system/runtime/slots.ts';
+import { platformReads } from '../../shared-controllers.ts';
 import { inheritFences } from './inherit-fences.ts';
 import type { FencingDeps } from './read-fences.ts';
 import { fencingRequestOf } from './request.ts';
@@ -57,6 +58,7 @@ test.each([
     readFence,
     rights: unused,
     announcer: { announce: unused },
+    platforms: platformReads(manualClock()),
     ...servicesOf(unused),
     store: unused,
   };

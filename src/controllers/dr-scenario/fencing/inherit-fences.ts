@@ -117,7 +117,7 @@ async function inherit(
   const { place } = observed;
   await inheritObjects(place, label, side, signal);
   if (mayReplace(observed.fence, wanted)) {
-    const sparing = { place, spec: request.spec, clock: run.deps.clock };
+    const sparing = { place, spec: request.spec, deps: run.deps };
     const covered = isOpenIn(wanted, region) ? side : await withSpared(side, sparing, signal);
     const unwritten = await writeFence(place, wanted, covered, signal);
     if (unwritten?.kind !== 'failed') observations.set(region, { ...observed, fence: wanted });

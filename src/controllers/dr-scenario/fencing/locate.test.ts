@@ -13,6 +13,7 @@ import { anObject } from '../../../../test/support/objects.ts';
 import type { MoveRecord, RecordedMove } from '../../../api/move-record.ts';
 import { readFence } from '../../../recovery/fencing/fence.ts';
 import { createSlots } from '../../../system/runtime/slots.ts';
+import { platformReads } from '../../shared-controllers.ts';
 import { locate } from './locate.ts';
 import type { FencingDeps } from './read-fences.ts';
 import { reconcileFences } from './reconcile-fences.ts';
@@ -138,6 +139,7 @@ test.each([
     readFence,
     rights: async () => [],
     announcer: { announce: unused },
+    platforms: platformReads(manualClock()),
     engine: unused,
     points: unused,
     store: unused,

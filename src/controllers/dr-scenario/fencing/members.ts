@@ -19,7 +19,7 @@ import { isSystemNamespace } from '../../../domain/graph/selection/cluster-suppl
 import { exclusionMatcher } from '../../../domain/graph/selection/exclusion.ts';
 import { hasLabels, selectedKindMatcher } from '../../../domain/graph/selection/select.ts';
 import { isCustom } from '../../../domain/objects/kinds.ts';
-import { ownerChainOf } from '../../../replication/restore/owner-chain.ts';
+import { ownerChainOf } from '../../../replication/restore/decide-in-target.ts';
 import { listIn, MAX_PARALLEL_REQUESTS } from '../../../system/kube/requests.ts';
 import {
   CRON_JOBS,

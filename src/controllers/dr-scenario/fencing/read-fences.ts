@@ -16,7 +16,8 @@ import type { ScenarioOwners } from '../../scenario-owners.ts';
 import type { FencingRegion, FencingRequest, FencingResult } from './request.ts';
 
 export interface FencingDeps
-  extends Deps<'engine' | 'points' | 'store' | 'objective' | 'clusters' | 'announcer' | 'clock' | 'log'> {
+  extends Deps<'engine' | 'points' | 'store' | 'objective' | 'clusters'>,
+    Deps<'platforms' | 'announcer' | 'clock' | 'log'> {
   /** Limits how many applications are read at once, by active region. */
   readonly surveys: Slots;
   readonly rights: PermissionCheck;

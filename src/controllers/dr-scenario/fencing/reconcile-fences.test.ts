@@ -18,6 +18,7 @@ import { epochMessage, fenceBinding, fencePolicy, placementIn } from '../../../r
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
 import { createSlots } from '../../../system/runtime/slots.ts';
+import { platformReads } from '../../shared-controllers.ts';
 import type { FencingDeps } from './read-fences.ts';
 import { reconcileFences } from './reconcile-fences.ts';
 import type { FencingRequest } from './request.ts';
@@ -66,6 +67,7 @@ function depsWithRecordInWest(): FencingDeps {
     rights: async () => [],
     readFence,
     announcer: { announce: vi.fn<() => never>() },
+    platforms: platformReads(manualClock()),
     clock: manualClock(),
     log: recordingLog(),
     ...servicesOf(vi.fn<() => never>()),

@@ -137,7 +137,7 @@ async function perform(action: FencingAction, run: Run, signal: AbortSignal): Pr
     case 'FencePrevious': {
       const { left, fence, placement } = action;
       const options = { mustExist: placement.closedAt !== undefined };
-      const sparing = { place: placeOf(left), spec: request.spec, clock: deps.clock };
+      const sparing = { place: placeOf(left), spec: request.spec, deps };
       const side = await withSpared(fence.left ?? left, sparing, signal);
       const fenced = await fenceRegion(sparing.place, fence, side, signal, options);
       if (fenced.kind === 'done') await wakeSpared(side, sparing, signal);

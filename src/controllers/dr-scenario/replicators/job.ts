@@ -1,4 +1,5 @@
 /** Runs each replicator as its own background job, so that one that hangs delays no other. */
+
 import { isDeepStrictEqual } from 'node:util';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { ReplicatorStatus } from '../../../api/v1alpha1/dr-scenario-replicators.ts';
@@ -12,11 +13,11 @@ import { isInitial } from '../../../domain/executions/fencing/epochs.ts';
 import { hasBegun } from '../../../domain/records/journal/rollback.ts';
 import { ownershipDenial } from '../../../domain/records/scenario/ownership-states.ts';
 import { replicatorMethodOf, replicatorsOf } from '../../../domain/records/scenario/replicator-subjects.ts';
+import type { Overwritable } from '../../../replication/replicators/replicator.ts';
 import {
   type Observed,
   type Replicator,
   type ReplicatorDeps,
-  type Standby,
   type Subject,
   stalled,
 } from '../../../replication/replicators/replicator.ts';
@@ -34,7 +35,7 @@ import { identityOf, type ScenarioInputs } from '../inputs.ts';
 // Decides whether a scenario's replicators run, and whether they may overwrite data in the standby region.
 
 interface ReplicatorRequest extends Subject {
-  readonly standby: Standby;
+  readonly standby: Overwritable;
 }
 
 /** Why replicators are not running. A failed source is no reason, because databases and buckets may outlive it. */
@@ -75,7 +76,7 @@ function standbyOf(
   { parsed, executions, object, regions, doubt }: ScenarioInputs,
   { source, recovery: { region } }: DRScenarioSpec,
   epoch: number,
-): Standby {
+): Overwritable {
   const { placement, attemptedPlacement, gates = [] } = parsed.status;
   const wasPromoted = executions.some(
     ({ status: { plan, steps = [] } }) =>

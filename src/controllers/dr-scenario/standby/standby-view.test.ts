@@ -3,7 +3,7 @@ import { aScenarioInputs, shopSpec } from '../../../../test/support/dr-scenario/
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { instant, type Tick } from '../../../domain/base/time.ts';
 import { NO_PAST_CAPTURES } from '../../../domain/executions/protection/past-captures.ts';
-import type { StandbyReport } from '../../../replication/standby-report.ts';
+import type { StandbyReport } from '../../../replication/engine.ts';
 import { decide } from '../decide.ts';
 import type { ScenarioInputs } from '../inputs.ts';
 import { type StandbyCache, type StandbyResult, standbyRequestOf } from './standby.ts';

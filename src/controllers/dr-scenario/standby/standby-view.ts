@@ -1,10 +1,11 @@
 /** The feature of the warm standby: builds status.standby and the `StandbyReady` condition. */
+
 import type { StandbyStatus } from '../../../api/v1alpha1/dr-scenario-replication.ts';
 import type { DRScenarioReason } from '../../../api/v1alpha1/reasons/dr-scenario.ts';
 import { type ConditionUpdate, findCondition } from '../../../domain/base/conditions.ts';
 import { firstFew } from '../../../domain/base/first-few.ts';
 import { type Instant, minutes, toRfc3339 } from '../../../domain/base/time.ts';
-import type { Difference, StandbyReport } from '../../../replication/standby-report.ts';
+import type { Difference, StandbyReport } from '../../../replication/engine.ts';
 import { condition } from '../condition.ts';
 import type { Decision } from '../decide.ts';
 import type { Feature } from '../feature.ts';

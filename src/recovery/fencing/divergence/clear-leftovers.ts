@@ -122,12 +122,8 @@ export async function clear(
     // After an earlier attempt with the same point, the database may have run, and chosen another primary.
     const hasNewData = pvcs.some((pvc) => isOfCluster(pvc.object, object) && !old.includes(pvc));
     if (hasNewData || isPausedForIdentity(object)) return;
-    await cluster.mergePatch(
-      type,
-      object.metadata,
-      { metadata: { annotations: pausingAnnotations(object) } },
-      signal,
-    );
+    const annotations = pausingAnnotations(object);
+    await cluster.mergePatch(type, object.metadata, { metadata: { annotations } }, signal);
   });
   const namespaces = [...new Set(old.flatMap(({ object }) => object.metadata.namespace ?? []))];
   const pods = await listIn(cluster, PODS, { namespaces }, signal);

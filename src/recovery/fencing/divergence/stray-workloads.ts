@@ -12,7 +12,7 @@ import { isFinished } from '../../../domain/graph/selection/omitted-objects.ts';
 import { isCustom } from '../../../domain/objects/kinds.ts';
 import { KUBEVIRT_GROUP } from '../../../domain/objects/kubevirt/kinds.ts';
 import type { PointManifest } from '../../../domain/objects/point-format/point.ts';
-import { ownerChainOf } from '../../../replication/restore/owner-chain.ts';
+import { ownerChainOf } from '../../../replication/restore/decide-in-target.ts';
 import type { ResourceType } from '../../../system/kube/cluster.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
 import { listIn } from '../../../system/kube/requests.ts';

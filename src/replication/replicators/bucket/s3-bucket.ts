@@ -2,8 +2,7 @@
 import type { BucketLocation } from '../../../api/v1alpha1/dr-scenario-replicators.ts';
 import { instant } from '../../../domain/base/time.ts';
 import { REPLICATOR_FOLDER } from '../../../domain/data/mover/task.ts';
-import { listPage, requester, type S3Deps, s3Store } from '../../../system/store/s3.ts';
-import { s3Access } from '../../../system/store/s3-access.ts';
+import { listPage, requester, type S3Deps, s3Access, s3Store } from '../../../system/store/s3.ts';
 import type { Bucket } from './bucket-access.ts';
 
 export function s3Bucket(location: BucketLocation, deps: S3Deps): Bucket {
@@ -22,16 +21,12 @@ export function s3Bucket(location: BucketLocation, deps: S3Deps): Bucket {
     },
     writeNumber: (key, value, signal) => store.put(key, Buffer.from(String(value)), signal),
     versionOf: async (key, signal) => {
-      const { VersionId } = await requestWith(signal)(({ library, client }) =>
-        client.send(
-          new library.HeadObjectCommand({ Bucket: location.bucket, Key: `${folder.Prefix}${key}` }),
-          { abortSignal: signal },
-        ),
-      );
+      const object = { Bucket: location.bucket, Key: `${folder.Prefix}${key}` };
+      const { VersionId } = await requestWith(signal)((s3, options) => s3.headObject(object, options));
       return VersionId === 'null' ? undefined : VersionId;
     },
     page: async (token, signal) => {
-      const { objects, next } = await listPage(folder, token, requestWith(signal), signal);
+      const { objects, next } = await listPage(folder, token, requestWith(signal));
       const listed = objects.map(({ Key = '', Size, ETag, LastModified, StorageClass = 'STANDARD' }) => ({
         key: Key.slice(folder.Prefix.length),
         size: Size,

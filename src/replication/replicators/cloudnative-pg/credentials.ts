@@ -7,7 +7,7 @@ import { REPLICATOR_LABEL } from '../../../api/v1alpha1/dr-scenario-replicators.
 import { linkName } from '../../../domain/data/cloudnative-pg/manifests.ts';
 import { replicatedMatcher } from '../../../domain/records/scenario/replicator-subjects.ts';
 import type { ResourceType } from '../../../system/kube/cluster.ts';
-import { createIfAbsent } from '../../../system/kube/create-if-absent.ts';
+import { createIfAbsent } from '../../../system/kube/requests.ts';
 import { CONFIG_MAPS, SECRETS } from '../../../system/kube/resource-types.ts';
 import type { Subject } from '../replicator.ts';
 import type { Site } from './site.ts';
@@ -24,12 +24,8 @@ async function write(
 ): Promise<void> {
   const key = { namespace: to.namespace, name };
   const existing = await to.api().get(type, key, signal);
-  if (existing === undefined)
-    return createIfAbsent(
-      { ...content, apiVersion: 'v1', kind: type.kind, metadata: { ...key, labels } },
-      to.api(),
-      signal,
-    );
+  const wanted = { ...content, apiVersion: 'v1', kind: type.kind, metadata: { ...key, labels } };
+  if (existing === undefined) return createIfAbsent(wanted, to.api(), signal);
   const { labels: marks = {}, ownerReferences = [] } = existing.metadata;
   const isOwn =
     marks[REPLICATOR_LABEL] === subject.name ||
@@ -102,14 +98,7 @@ export async function copyCertificates(
   const [client, authority] = await Promise.all([read('replicationTLSSecret'), read('serverCASecret')]);
   if (client === undefined || authority === undefined) return false;
   const data = { 'tls.crt': client['tls.crt'], 'tls.key': client['tls.key'], 'ca.crt': authority['ca.crt'] };
-  await write(
-    SECRETS,
-    linkName(to.name),
-    { data },
-    { [REPLICATOR_LABEL]: subject.name, 'cnpg.io/reload': '' },
-    to,
-    subject,
-    signal,
-  );
+  const labels = { [REPLICATOR_LABEL]: subject.name, 'cnpg.io/reload': '' };
+  await write(SECRETS, linkName(to.name), { data }, labels, to, subject, signal);
   return true;
 }

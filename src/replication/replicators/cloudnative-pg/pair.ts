@@ -1,11 +1,11 @@
 /** Creates the replica of a Cluster, and keeps its link, credentials and settings current. */
 import { isDeepStrictEqual } from 'node:util';
-import { arrayAt, at, fieldsAt, textAt } from '../../../api/fields.ts';
+import { arrayAt, at, fieldsAt, pick, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { FIELD_MANAGER, SCENARIO_LABEL, scenarioLabel } from '../../../api/ownership.ts';
 import { type CloudNativePGSpec, REPLICATOR_LABEL } from '../../../api/v1alpha1/dr-scenario-replicators.ts';
 import type { Instant } from '../../../domain/base/time.ts';
-import { asNewReplica, sharedSettings } from '../../../domain/data/cloudnative-pg/clones.ts';
+import { asNewReplica, bootstrapPatch, sharedSettings } from '../../../domain/data/cloudnative-pg/clones.ts';
 import {
   EPOCH_ANNOTATION,
   majorVersionOf,
@@ -16,17 +16,20 @@ import {
   isLinkable,
   linkFields,
   linkService,
+  memberName,
   OBJECT_STORE,
   objectStoreNames,
   objectStoreSecrets,
 } from '../../../domain/data/cloudnative-pg/manifests.ts';
+import { DEPLOYER_MANAGER } from '../../../domain/graph/gitops/deployers.ts';
 import { grantOf } from '../../../system/kube/confined-cluster.ts';
-import { createIfAbsent } from '../../../system/kube/create-if-absent.ts';
+import { createIfAbsent } from '../../../system/kube/requests.ts';
 import { objectDigest } from '../../objects/digest.ts';
+import { omit } from '../../objects/editing.ts';
+import { managedFieldsEntries } from '../../objects/managed-fields.ts';
 import { describeFailure, limitedTransforms, transformForRecovery } from '../../points/transformed-point.ts';
 import type { Subject } from '../replicator.ts';
 import { copyCertificates, copyReferences } from './credentials.ts';
-import { describeOwnedList, handOver } from './deployers.ts';
 import { describeLeftover, forgetRetired, retiredCluster } from './rebuild.ts';
 import type { Site } from './site.ts';
 
@@ -58,11 +61,8 @@ export async function createReplica(
   let replica = retired === undefined ? transformed(primary, pair) : withVersionOf(primary, retired, pair);
   if (typeof replica === 'string') return replica;
   const labels = { [SCENARIO_LABEL]: scenarioLabel(subject.scenario) };
-  await createIfAbsent(
-    { apiVersion: 'v1', kind: 'Namespace', metadata: { name: to.namespace, labels } },
-    to.api(),
-    signal,
-  );
+  const namespace = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: to.namespace, labels } };
+  await createIfAbsent(namespace, to.api(), signal);
   const uncopied = await copyPrerequisites(primary, pair, signal);
   if (uncopied !== undefined) return uncopied;
   if (isLinkable(primary)) {
@@ -70,13 +70,7 @@ export async function createReplica(
     if (peerAddress === undefined) return describeNoAddress(from);
     if (!(await copyCertificates(primary, from, to, subject, signal)))
       return `${from.title} has no certificates yet`;
-    const link = linkFields(replica, {
-      self: to.region,
-      peer: from.region,
-      primary: from.region,
-      peerAddress,
-      follows: primary,
-    });
+    const link = linkFields(replica, followerLink(pair, primary, peerAddress));
     replica = { ...replica, spec: { ...fieldsAt(replica, 'spec'), ...link } };
   }
   await createIfAbsent(newReplica(replica, pair, now), to.api(), signal);
@@ -122,12 +116,9 @@ async function copyPrerequisites(
       name,
       labels: { [SCENARIO_LABEL]: scenarioLabel(subject.scenario) },
     };
+    const copy = { apiVersion: store.apiVersion, kind: store.kind, metadata, spec: store['spec'] };
     if ((await to.api().get(type, metadata, signal)) === undefined)
-      await createIfAbsent(
-        { apiVersion: store.apiVersion, kind: store.kind, metadata, spec: store['spec'] },
-        to.api(),
-        signal,
-      );
+      await createIfAbsent(copy, to.api(), signal);
   }
   return undefined;
 }
@@ -167,13 +158,8 @@ async function addressOf(
 ): Promise<string | undefined> {
   if (settings.addresses !== undefined) return settings.addresses[side];
   const site = side === 'source' ? from : to;
-  const service = await site
-    .api()
-    .apply(
-      linkService(site, subject.name, settings.serviceAnnotations),
-      { fieldManager: FIELD_MANAGER, force: true },
-      signal,
-    );
+  const wanted = linkService(site, subject.name, settings.serviceAnnotations);
+  const service = await site.api().apply(wanted, { fieldManager: FIELD_MANAGER, force: true }, signal);
   const [ingress] = arrayAt(service, 'status', 'loadBalancer', 'ingress');
   return textAt(ingress, 'hostname') ?? textAt(ingress, 'ip');
 }
@@ -210,23 +196,21 @@ export async function maintainPair(
   // The link and the settings would name an ObjectStore that the replica lacks.
   if (uncopied !== undefined) return uncopied;
   const ownedList = describeOwnedList(primary, from, to);
-  if (ownedList === undefined)
-    await relink(
-      primary,
-      from,
-      { self: from.region, peer: to.region, primary: from.region, peerAddress: recovery },
-      signal,
-    );
-  const linked = await relink(
-    replica,
-    to,
-    { self: to.region, peer: from.region, primary: from.region, peerAddress: source, follows: primary },
-    signal,
-  );
+  const link = { self: from.region, peer: to.region, primary: from.region, peerAddress: recovery };
+  if (ownedList === undefined) await relink(primary, from, link, signal);
+  const linked = await relink(replica, to, followerLink(pair, primary, source), signal);
   const outdated = (await followSettings(primary, linked, pair, signal)) ?? ownedList;
   if (outdated !== undefined || !needsSharedCa(primary)) return outdated;
   return `${to.title} has its own CA, and would refuse the client certificates that pg_hba requires. Set spec.certificates.clientCASecret to a Secret of your own`;
 }
+
+const followerLink = ({ from, to }: Pair, follows: KubeObject, peerAddress: string) => ({
+  self: to.region,
+  peer: from.region,
+  primary: from.region,
+  peerAddress,
+  follows,
+});
 
 async function relink(
   cluster: KubeObject,
@@ -257,14 +241,56 @@ async function followSettings(
   // CloudNativePG would stop the only replica for an upgrade that a replica cannot run.
   if (majorVersionOf(wanted) !== majorVersionOf(replica))
     return `${pair.to.title} keeps its major version until the upgrade of the primary has succeeded. Antipode then clones the primary again`;
-  const shared = sharedSettings(replica);
-  const own = Object.entries(fieldsAt(replica, 'spec') ?? {}).filter(([field]) => !(field in shared));
   const metadata = { ...replica.metadata, annotations: { ...annotations, ...wanted.metadata.annotations } };
-  await pair.to
-    .api()
-    .replace(
-      { ...replica, metadata, spec: { ...Object.fromEntries(own), ...sharedSettings(wanted) } },
-      signal,
-    );
+  const spec = {
+    ...omit(fieldsAt(replica, 'spec') ?? {}, Object.keys(sharedSettings(replica))),
+    ...sharedSettings(wanted),
+  };
+  await pair.to.api().replace({ ...replica, metadata, spec }, signal);
   return undefined;
+}
+
+// Lets Flux, Argo CD and Helm keep applying their own manifest to a Cluster that Antipode has cloned or linked.
+
+const OWN_FIELDS = ['f:replica', 'f:externalClusters', 'f:inheritedMetadata'];
+
+/**
+ * Restores a clone's bootstrap method, and gives up the fields that Antipode only copied: a deployer cannot remove a
+ * field that another manager owns.
+ * @throws KubeError
+ */
+async function handOver(clone: KubeObject, site: Site, signal: AbortSignal): Promise<KubeObject> {
+  const patch = bootstrapPatch(clone);
+  const cluster = patch === undefined ? clone : await site.patch(clone, patch, signal);
+  const entries = managedFieldsEntries(cluster);
+  const managedFields = entries.map((entry) => {
+    const spec = fieldsAt(entry.fieldsV1, 'f:spec') ?? {};
+    return entry.manager !== FIELD_MANAGER || Object.keys(spec).every((field) => OWN_FIELDS.includes(field))
+      ? entry
+      : { ...entry, fieldsV1: { ...entry.fieldsV1, 'f:spec': pick(spec, OWN_FIELDS) } };
+  });
+  return managedFields.every((entry) => entries.includes(entry))
+    ? cluster
+    : site.patch(cluster, { metadata: { managedFields } }, signal);
+}
+
+/**
+ * The list is atomic, and `spec.replica` must name its entries, so linking would make every sync fail. An ignore rule
+ * alone does not help, because Flux first applies the unchanged manifest as a dry run.
+ * @returns undefined if the Cluster can be linked
+ */
+function describeOwnedList(cluster: KubeObject, site: Site, peer: Site): string | undefined {
+  const owner = managedFieldsEntries(cluster).find(
+    ({ manager, fieldsV1 }) =>
+      DEPLOYER_MANAGER.test(manager) && at(fieldsV1, 'f:spec', 'f:externalClusters') !== undefined,
+  );
+  const listed = arrayAt(cluster, 'spec', 'externalClusters').map((entry) => textAt(entry, 'name'));
+  const missing = [site, peer]
+    .map(({ region }) => memberName(region))
+    .filter((name) => !listed.includes(name));
+  if (owner === undefined || missing.length === 0) return undefined;
+  const entries = missing
+    .map((name) => `{ name: ${name}, connectionParameters: { host: unset } }`)
+    .join(' and ');
+  return `${site.title} cannot switch over, because ${owner.manager} manages its spec.externalClusters. Add ${entries} to that list in Git. Once they are applied, make the deployer ignore /spec/externalClusters`;
 }

@@ -33,15 +33,9 @@ export async function retireCluster(
     data: { [MANIFEST_KEY]: manifestText(cluster) },
   };
   await api.apply(configMap, { fieldManager: FIELD_MANAGER, force: true }, signal);
-  const { items: secrets } = await api.list(
-    SECRETS,
-    {
-      namespace: site.namespace,
-      keep: ({ metadata }) =>
-        metadata.ownerReferences?.some(({ uid }) => uid === cluster.metadata.uid) === true,
-    },
-    signal,
-  );
+  const keep = ({ metadata }: KubeObject): boolean =>
+    metadata.ownerReferences?.some(({ uid }) => uid === cluster.metadata.uid) === true;
+  const { items: secrets } = await api.list(SECRETS, { namespace: site.namespace, keep }, signal);
   for (const { metadata } of secrets)
     await api.mergePatch(SECRETS, metadata, { metadata: { labels, ownerReferences: null } }, signal);
 
@@ -84,14 +78,8 @@ export function parseManifest(text: string | undefined, site: Site): KubeObject 
     labels: texts('labels'),
     annotations: texts('annotations'),
   };
-  return (
-    spec && {
-      apiVersion: `${CNPG_CLUSTERS.group}/${CNPG_CLUSTERS.version}`,
-      kind: CNPG_CLUSTERS.kind,
-      metadata,
-      spec,
-    }
-  );
+  const { group, version, kind } = CNPG_CLUSTERS;
+  return spec && { apiVersion: `${group}/${version}`, kind, metadata, spec };
 }
 
 /** @throws KubeError */

@@ -7,7 +7,7 @@ import type { KubeObject } from '../../../api/object.ts';
 import { seconds } from '../../../domain/base/time.ts';
 import type { InstanceStatus } from '../../../domain/data/cloudnative-pg/following.ts';
 import type { Clusters } from '../../../system/kube/cluster.ts';
-import type { Standby } from '../replicator.ts';
+import type { Overwritable } from '../replicator.ts';
 import { openReplicator } from '../replicators.ts';
 import { CNPG_CLUSTERS } from './site.ts';
 
@@ -83,7 +83,7 @@ async function aPair() {
       replicatorServices: NO_REPLICATOR_SERVICES,
     },
   );
-  const observe = async (standby: Standby = 'Unused') => {
+  const observe = async (standby: Overwritable = 'Unused') => {
     await clock.advance(seconds(40));
     return replicator?.replicate(standby, signal);
   };

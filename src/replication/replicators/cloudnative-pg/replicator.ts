@@ -10,8 +10,8 @@ import { drTestIdentity, drTestNamespace } from '../../../domain/data/transforms
 import { namespaceMapper } from '../../../domain/objects/namespace-mapping.ts';
 import { conditionOf } from '../../../domain/objects/status.ts';
 import { namespacedName } from '../../../domain/records/scenario/replicator-subjects.ts';
-import { createIfAbsent } from '../../../system/kube/create-if-absent.ts';
 import { apiServers } from '../../../system/kube/endpoint-slices.ts';
+import { createIfAbsent } from '../../../system/kube/requests.ts';
 import {
   failed,
   finished,
@@ -23,8 +23,7 @@ import {
 } from '../replicator.ts';
 import { copyCertificates, copyReferences } from './credentials.ts';
 import type { Pair } from './pair.ts';
-import { readStaging, replaceFromStaging } from './reclone.ts';
-import { replication } from './replicate.ts';
+import { readStaging, replaceFromStaging, replication } from './replicate.ts';
 import { afterRestart, demote, prepareDemotion, promote, startPromotion } from './roles.ts';
 import { type Site, siteIn } from './site.ts';
 
@@ -36,12 +35,8 @@ export function cloudNativePGReplicator(
   const { spec } = subject;
   const key = namespacedName(settings.cluster, spec);
   const from = siteIn(spec.source.region, key, subject, deps);
-  const to = siteIn(
-    spec.recovery.region,
-    { ...key, namespace: namespaceMapper(spec)(key.namespace) },
-    subject,
-    deps,
-  );
+  const namespace = namespaceMapper(spec)(key.namespace);
+  const to = siteIn(spec.recovery.region, { ...key, namespace }, subject, deps);
   const pair = { from, to, settings, subject };
   const replacing = async (signal: AbortSignal): Promise<string | undefined> =>
     replaceFromStaging(await readStaging(to, subject, signal), pair, signal);
@@ -75,11 +70,8 @@ async function cloneForTest(
   const replica = await to.read(signal);
   if (replica === undefined) return failed(`there is no replica: ${to.title} does not exist`);
   const wanted = testClone(replica, namespace);
-  await createIfAbsent(
-    cloneOpening(replica, namespace, await apiServers(to.api(), signal)),
-    to.api(),
-    signal,
-  );
+  const opening = cloneOpening(replica, namespace, await apiServers(to.api(), signal));
+  await createIfAbsent(opening, to.api(), signal);
   await copyReferences(clusterReferences(wanted), to, site, subject, signal, drTestIdentity(drTestId));
   if (!(await copyCertificates(replica, to, site, subject, signal)))
     return waiting(`${to.title} has no certificates yet`);
@@ -98,12 +90,7 @@ async function promoteClone(
     return waiting(`${site.title}: ${describePhase(clone)}`);
   if (isReplica(clone)) await site.patch(clone, { spec: { replica: { enabled: false } } }, signal);
   const instance = await site.instance(clone, signal);
-  return typeof instance !== 'string' && instance.isPrimary
-    ? afterRestart(
-        { site, cluster: clone, instance },
-        `${site.title} is a writable clone of the replica`,
-        clock,
-        signal,
-      )
-    : waiting(`promoting ${site.title}`);
+  if (typeof instance === 'string' || !instance.isPrimary) return waiting(`promoting ${site.title}`);
+  const result = `${site.title} is a writable clone of the replica`;
+  return afterRestart({ site, cluster: clone, instance }, result, clock, signal);
 }

@@ -16,8 +16,7 @@ import {
 import { isFinished } from '../../../domain/graph/selection/omitted-objects.ts';
 import { namespaceMapper } from '../../../domain/objects/namespace-mapping.ts';
 import { namespacedName } from '../../../domain/records/scenario/replicator-subjects.ts';
-import { createIfAbsent } from '../../../system/kube/create-if-absent.ts';
-import { removeExactly } from '../../../system/kube/requests.ts';
+import { createIfAbsent, removeExactly } from '../../../system/kube/requests.ts';
 import { JOBS, POD_TEMPLATES, PODS } from '../../../system/kube/resource-types.ts';
 import { clusterOf, type ReplicatorDeps, type Subject } from '../replicator.ts';
 import type { Call, Transport } from './replicator.ts';

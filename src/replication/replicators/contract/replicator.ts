@@ -9,10 +9,10 @@ import {
   finished,
   initializing,
   type Observed,
+  type Overwritable,
   type Progress,
   type Promotion,
   type Replicator,
-  type Standby,
   type Subject,
   stalled,
   waiting,
@@ -64,8 +64,8 @@ export function contractReplicator(
   let next: Request = 'status';
   let round = String(clock.now());
   let last: Observed | undefined;
-  const advance = async (standby: Standby, signal: AbortSignal): Promise<Observed> => {
-    const verb = standby === 'InDoubt' ? 'status' : next;
+  const advance = async (overwritable: Overwritable, signal: AbortSignal): Promise<Observed> => {
+    const verb = overwritable === 'InDoubt' ? 'status' : next;
     const answer = await send(replicationCall(verb, subject, round), signal);
     if (answer.kind === 'pending') return { ...(last ?? stalled(answer.message)), again: POLL_INTERVAL };
     round = String(clock.now());
@@ -83,8 +83,8 @@ export function contractReplicator(
       return next === 'prepare' ? lacksReplica(subject) : { ...stalled(describeOnlyPrimary(subject)), again };
     }
     if (answer.state === 'Working' || answer.role === 'Replica') return { ...measured(answer), again };
-    if (standby === 'InDoubt') return { ...stalled(describeDoubt(subject)), again };
-    if (answer.role === 'Primary' && standby !== 'Fenced')
+    if (overwritable === 'InDoubt') return { ...stalled(describeDoubt(subject)), again };
+    if (answer.role === 'Primary' && overwritable !== 'Fenced')
       return { ...stalled(describePrimary(subject)), again };
     next = answer.role === 'Primary' && subject.isActivatedManually === true ? 'source-status' : 'prepare';
     // The last result stays until the source has answered, so that the status does not alternate.
@@ -93,8 +93,8 @@ export function contractReplicator(
       : lacksReplica(subject);
   };
   return {
-    replicate: async (standby, signal) => {
-      last = await advance(standby, signal);
+    replicate: async (overwritable, signal) => {
+      last = await advance(overwritable, signal);
       return last;
     },
     prepareDemotion: async (signal) => {

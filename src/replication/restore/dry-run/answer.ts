@@ -8,13 +8,17 @@ import type { MissingDependency } from '../../../domain/data/platform/missing-de
 import type { Finding } from '../../../domain/records/scenario/feasibility-finding.ts';
 import type { KubeError } from '../../../system/kube/errors.ts';
 import type { OpenPoint } from '../../engine.ts';
-import { blockerFromError, type RestoreBlocker } from '../blockers.ts';
-import { describeDeniedPermission } from '../denied-bindings.ts';
+import {
+  blockerFromError,
+  describeDeniedPermission,
+  OBJECT_REFUSALS,
+  type RestoreBlocker,
+} from '../blockers.ts';
 
 export interface ObjectDryRunResult {
   readonly key: string;
   readonly verdict: /** `newAs` is the plural resource name, set if the object does not exist in the target yet. */
-    | { readonly kind: 'accepted'; readonly newAs: string | undefined }
+    | { readonly kind: 'accepted'; readonly newAs?: string }
     | { readonly kind: 'refused' }
     | { readonly kind: 'not-rehearsed'; readonly why: string };
   /** Why the rules of its namespace could not be checked. */
@@ -76,24 +80,7 @@ export function explain(point: OpenPoint, key: string, object: KubeObject, error
 
 /** Whether every object would get the same error. If so, the object is not at fault and continuing is pointless. */
 export function isServerError({ code, message }: KubeError): boolean {
-  switch (code) {
-    case 'Unreachable':
-    case 'UntrustedCertificate':
-    case 'Unauthorized':
-    case 'TooManyRequests':
-    case 'Malformed':
-    case 'Gone':
-      return true;
-    case 'Unavailable':
-      return !/webhook/i.test(message);
-    case 'NotFound':
-    case 'AlreadyExists':
-    case 'Conflict':
-    case 'Invalid':
-    case 'Forbidden':
-      break;
-  }
-  return false;
+  return code === 'Unavailable' ? !/webhook/i.test(message) : !OBJECT_REFUSALS.has(code);
 }
 
 const RBAC = 'rbac.authorization.k8s.io';
@@ -105,6 +92,7 @@ function bindsRoleOf(point: OpenPoint, object: KubeObject): boolean {
   if (kind === undefined || name === undefined) return false;
   const { namespace } = object.metadata;
   const isClusterWide = kind === 'ClusterRole' || namespace === undefined;
-  const ref = isClusterWide ? { group: RBAC, kind, name } : { group: RBAC, kind, name, namespace };
-  return point.object(refKey(ref)) !== undefined;
+  return (
+    point.object(refKey({ group: RBAC, kind, name, ...(!isClusterWide && { namespace }) })) !== undefined
+  );
 }

@@ -1,15 +1,18 @@
 /**
  * Checks that the classes that objects reference (StorageClass, IngressClass and so on) exist in the target or in the
- * recovery point. This needs a lookup, because the API server silently accepts an object whose class is missing.
+ * recovery point, and can be used there. This needs a lookup, because the API server silently accepts an object whose class is missing.
  */
 
+import { arrayAt, textAt } from '../../../api/fields.ts';
 import { type KubeObject, type ObjectRef, parseRefKey, refKey } from '../../../api/object.ts';
 import { classesOf, type NeededClass } from '../../../domain/executions/feasibility/feasibility-classes.ts';
+import { kindOf } from '../../../domain/objects/kinds.ts';
 import type { PodGroup } from '../../../domain/objects/point-format/pod-record.ts';
 import { DEFAULT_STORAGE_CLASS, isDefaultStorageClass } from '../../../domain/objects/storage-class.ts';
 import type { Finding } from '../../../domain/records/scenario/feasibility-finding.ts';
-import type { Cluster } from '../../../system/kube/cluster.ts';
-import { STORAGE_CLASSES } from '../../../system/kube/resource-types.ts';
+import type { Cluster, ObjectList } from '../../../system/kube/cluster.ts';
+import { findOne } from '../../../system/kube/requests.ts';
+import { NODES, STORAGE_CLASSES } from '../../../system/kube/resource-types.ts';
 import type { OpenPoint } from '../../engine.ts';
 
 export class ClassesOfTarget {
@@ -39,11 +42,10 @@ export class ClassesOfTarget {
 
   /** Whether the object exists in the target now. @throws KubeError */
   has(ref: ObjectRef, signal: AbortSignal): Promise<boolean> {
-    return this.#known.getOrInsertComputed(refKey(ref), async () => {
-      const type = await this.#cluster.typeFor(ref, signal);
-      if (type === undefined) return false;
-      return (await this.#cluster.get(type, ref, signal)) !== undefined;
-    });
+    return this.#known.getOrInsertComputed(
+      refKey(ref),
+      async () => (await findOne(this.#cluster, ref, ref, signal)) !== undefined,
+    );
   }
 
   async #willExist(needed: NeededClass, signal: AbortSignal): Promise<boolean> {
@@ -61,12 +63,9 @@ export class ClassesOfTarget {
   }
 
   #targetHasDefault(signal: AbortSignal): Promise<boolean> {
-    return this.#known.getOrInsertComputed('the default StorageClass', async () => {
-      const type = await this.#cluster.typeFor(STORAGE_CLASSES, signal);
-      return (
-        type !== undefined && (await this.#cluster.list(type, {}, signal)).items.some(isDefaultStorageClass)
-      );
-    });
+    return this.#known.getOrInsertComputed('the default StorageClass', async () =>
+      (await this.#cluster.list(STORAGE_CLASSES, {}, signal)).items.some(isDefaultStorageClass),
+    );
   }
 
   #explain(needed: NeededClass): Pick<Finding, 'message' | 'remedy'> {
@@ -83,3 +82,50 @@ export class ClassesOfTarget {
     };
   }
 }
+
+type Labels = Readonly<Record<string, string>>;
+
+/**
+ * Checks that a restored StorageClass can provision volumes in the target. The API server accepts a class that allows
+ * only the source's zones, but its PVCs would stay Pending forever.
+ */
+export class NodesOfTarget {
+  readonly #cluster: Cluster;
+  #nodes: Promise<ObjectList> | undefined;
+
+  constructor(cluster: Cluster) {
+    this.#cluster = cluster;
+  }
+
+  /** Returns one finding if no node matches the StorageClass's allowed topologies. @throws KubeError */
+  async findings(key: string, object: KubeObject, signal: AbortSignal): Promise<readonly Finding[]> {
+    const topologies = arrayAt(object, 'allowedTopologies');
+    if (kindOf(object) !== 'StorageClass.storage.k8s.io' || topologies.length === 0) return [];
+    this.#nodes ??= this.#cluster.list(NODES, {}, signal);
+    const nodes = (await this.#nodes).items.map(({ metadata }) => metadata.labels ?? {});
+    // Without any nodes the zones are unknown, and nodes may still be added.
+    if (nodes.length === 0 || topologies.some((term) => nodes.some((labels) => allows(term, labels))))
+      return [];
+    return [
+      {
+        object: key,
+        reason: 'RecoveryRefuses',
+        message: `it only allows volumes where ${topologies.map(describeTerm).join(' or ')}, and ${this.#cluster.name} has no such node: its PVCs would never be bound`,
+        remedy:
+          "map the source zones to the recovery region's with nodeLabels in spec.replication.transforms, or switch to another class with storageClasses",
+      },
+    ];
+  }
+}
+
+/** Whether all expressions of a term match (k8s.io/api core/v1 TopologySelectorTerm). */
+function allows(term: unknown, labels: Labels): boolean {
+  return arrayAt(term, 'matchLabelExpressions').every((expression) =>
+    arrayAt(expression, 'values').includes(labels[textAt(expression, 'key') ?? '']),
+  );
+}
+
+const describeTerm = (term: unknown): string =>
+  arrayAt(term, 'matchLabelExpressions')
+    .map((expression) => `${textAt(expression, 'key')} is ${arrayAt(expression, 'values').join(' or ')}`)
+    .join(' and ');

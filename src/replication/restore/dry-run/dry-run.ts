@@ -8,6 +8,7 @@ import { between } from '../../../domain/base/time.ts';
 import type { Finding } from '../../../domain/records/scenario/feasibility-finding.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { sharedClient } from '../../../system/kube/confined-cluster.ts';
+import { MAX_PARALLEL_REQUESTS } from '../../../system/kube/requests.ts';
 import { inParallel } from '../../../system/runtime/parallel.ts';
 import type { DryRunBudget, DryRunProgress } from '../../apply-outcome.ts';
 import type { OpenPoint } from '../../engine.ts';
@@ -16,8 +17,6 @@ import type { ObjectDryRunResult } from './answer.ts';
 import { ObjectDryRunner } from './object.ts';
 import { removeStandIn } from './stand-in-namespace.ts';
 
-/** The maximum number of concurrent requests. */
-const PARALLEL = 8;
 /** Objects between two checks of the time budget. Each takes few requests, so a call overruns only slightly. */
 const BATCH_SIZE = 32;
 /** Further findings are dropped. The first ones are enough to show the cause. */
@@ -40,7 +39,7 @@ export async function dryRunPoint(
   do {
     signal.throwIfAborted();
     const batch = keys.slice(progress.done, progress.done + BATCH_SIZE);
-    const answers = await inParallel(batch, PARALLEL, (key) => runner.check(key, signal));
+    const answers = await inParallel(batch, MAX_PARALLEL_REQUESTS, (key) => runner.check(key, signal));
     progress = add(progress, answers);
   } while (progress.done < progress.total && between(startedAt, clock.tick()) < time);
   const { namespaces, accepted, denial } = runner.standIns;
@@ -50,16 +49,11 @@ export async function dryRunPoint(
   const acceptances = new Map([...(progress.acceptances ?? []), ...accepted]);
   if (progress.done < progress.total) return { ...progress, standIns, quotas, acceptances };
   const remove = (standIn: KubeObject) => removeStandIn(sharedClient(target), standIn, signal);
-  const warnings = (await inParallel(standIns, PARALLEL, remove)).flat();
+  const warnings = (await inParallel(standIns, MAX_PARALLEL_REQUESTS, remove)).flat();
   const notes = [...warnings, ...(progress.notes ?? [])];
   // Without acceptances, the next dry run uses the same stand-in, and repeats the deletion and its warning.
-  return {
-    ...progress,
-    standIns: [],
-    quotas,
-    notes,
-    acceptances: warnings.length > 0 ? new Map() : acceptances,
-  };
+  const kept = warnings.length > 0 ? new Map() : acceptances;
+  return { ...progress, standIns: [], quotas, notes, acceptances: kept };
 }
 
 const byKey = (objects: readonly KubeObject[]): readonly KubeObject[] => [
@@ -79,6 +73,7 @@ function add(before: DryRunProgress, answers: readonly ObjectDryRunResult[]): Dr
   const unchecked = new Map(before.unchecked);
   for (const { verdict } of answers)
     if (verdict.kind === 'not-rehearsed') unchecked.set(verdict.why, (unchecked.get(verdict.why) ?? 0) + 1);
+  const changes = [...(before.changes ?? []), ...answers.flatMap((answer) => answer.changes ?? [])];
   const [doubt] = answers.flatMap((answer) => answer.doubt ?? []);
   const pods = answers.flatMap(({ key, pod }) => (pod === undefined ? [] : [[key, pod] as const]));
   return {
@@ -90,10 +85,7 @@ function add(before: DryRunProgress, answers: readonly ObjectDryRunResult[]): Dr
     pods: new Map([...(before.pods ?? []), ...pods]),
     findings: distinct([...before.findings, ...answers.flatMap(({ findings }) => findings)]),
     notes: [...(before.notes ?? []), ...answers.flatMap(({ notes }) => notes)].slice(0, MAX_FINDINGS),
-    changes: [...(before.changes ?? []), ...answers.flatMap(({ changes = [] }) => changes)].slice(
-      0,
-      MAX_FINDINGS,
-    ),
+    changes: changes.slice(0, MAX_FINDINGS),
     added: [
       ...before.added,
       ...answers.flatMap(({ key, verdict }) =>

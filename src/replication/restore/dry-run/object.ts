@@ -3,6 +3,7 @@
  * CRD is part of the recovery, that is reported separately and never counts as accepted.
  */
 
+import { definedFields } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { FIELD_MANAGER } from '../../../api/ownership.ts';
 import { firstFew } from '../../../domain/base/first-few.ts';
@@ -15,29 +16,28 @@ import type { Finding } from '../../../domain/records/scenario/feasibility-findi
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
 import { withSecondAttempt } from '../../../system/request-outcome.ts';
+import { orError } from '../../../system/runtime/deadline.ts';
 import type { DryRunBudget } from '../../apply-outcome.ts';
 import type { OpenPoint } from '../../engine.ts';
 import { normalizeWithoutOwners } from '../../objects/normalize.ts';
-import type { Decision } from '../../objects/overwrite-rules.ts';
 import { contentDifferences } from '../../objects/shared-objects.ts';
 import type { ScenarioIdentity } from '../../scenario.ts';
 import { asBound, withSourceOf } from '../../volumes/place/pre-bind.ts';
 import { VolumePreflight } from '../../volumes/place/volume-preflight.ts';
-import { beingDeleted, foreign, type RestoreBlocker } from '../blockers.ts';
+import { foreign, nameBeingDeleted, type RestoreBlocker } from '../blockers.ts';
 import { type DecisionContext, decideInTarget, type RestoreCandidate } from '../decide-in-target.ts';
 import { avoidSecondDefault } from '../default-class.ts';
 import { completeNamespace } from '../existing-namespace.ts';
 import { expectedChanges } from '../expected-changes.ts';
 import { offerChoices } from '../offer-choices.ts';
 import { prepare } from '../prepare.ts';
-import { checkPrunedFields } from '../pruned-fields.ts';
 import { type Served, Target } from '../target.ts';
+import { checkPrunedFields } from '../write.ts';
 import { type DryRunAnswer, explain, NOT_IN_POINT, notChecked, type ObjectDryRunResult } from './answer.ts';
-import { ClassesOfTarget } from './classes.ts';
+import { ClassesOfTarget, NodesOfTarget } from './classes.ts';
 import { type NamespaceRules, pendingRules } from './namespace-rules.ts';
 import { neededOf, podFor, podOf, withoutMissing } from './pod.ts';
 import { StandIns } from './stand-in.ts';
-import { NodesOfTarget } from './topology.ts';
 
 /** A namespace that a dry run can use. `rules` is set if it has other rules after the restore than it has now. */
 interface Place {
@@ -48,8 +48,8 @@ interface Place {
 
 /** Runs the dry runs of one call. Lookups that many objects share are cached. */
 export class ObjectDryRunner {
+  readonly #context: DecisionContext;
   readonly #point: OpenPoint;
-  readonly #scenario: ScenarioIdentity;
   readonly #target: Target;
   readonly #cluster: Cluster;
   readonly #classes: ClassesOfTarget;
@@ -63,10 +63,10 @@ export class ObjectDryRunner {
   readonly quotas: KubeObject[] = [];
 
   constructor(point: OpenPoint, scenario: ScenarioIdentity, cluster: Cluster, budget: DryRunBudget) {
-    this.standIns = new StandIns({ cluster, point, scenario }, budget);
+    this.#context = { cluster, point, scenario };
+    this.standIns = new StandIns(this.#context, budget);
     this.#entries = new Map(point.manifest.objects.map((entry) => [entry.key, entry]));
     this.#point = point;
-    this.#scenario = scenario;
     this.#cluster = cluster;
     this.#target = new Target(cluster, point);
     this.#classes = new ClassesOfTarget(cluster, point);
@@ -88,20 +88,13 @@ export class ObjectDryRunner {
       ...(await this.#nodes.findings(key, captured, signal)),
     ];
     const answer = await this.#object(key, captured, signal);
-    if (answer.kind === 'obstacle')
-      return {
-        key,
-        verdict: { kind: 'refused' },
-        findings: [
-          ...missingDependencies,
-          {
-            ...findingOf(answer.obstacle),
-            ...(answer.isImmutable && { isImmutable: true }),
-            ...(answer.isUpdate && { isUpdate: true }),
-          },
-        ],
-        notes: [],
+    if (answer.kind === 'obstacle') {
+      const finding = {
+        ...findingOf(answer.obstacle),
+        ...definedFields({ isImmutable: answer.isImmutable, isUpdate: answer.isUpdate }),
       };
+      return { key, verdict: { kind: 'refused' }, findings: [...missingDependencies, finding], notes: [] };
+    }
     const notes = answer.note === undefined ? [] : [`${key} ${answer.note}`];
     if (isCustomResource(captured) && this.#entries.get(key)?.pods?.some(({ isOutdated }) => isOutdated))
       notes.push(
@@ -144,14 +137,10 @@ export class ObjectDryRunner {
     signal: AbortSignal,
   ): Promise<DryRunAnswer> {
     const existing = await this.#cluster.get(served.type, captured.metadata, signal);
-    const { captured: adjusted, note } = await avoidSecondDefault(
-      this.#cluster,
-      captured,
-      served.type,
-      signal,
-    );
-    const inVersion = { ...adjusted, apiVersion: served.apiVersion };
-    const written = await this.#write(key, { captured: inVersion, existing, type: served.type }, signal);
+    const { type, apiVersion } = served;
+    const { captured: adjusted, note } = await avoidSecondDefault(this.#cluster, captured, type, signal);
+    const inVersion = { ...adjusted, apiVersion };
+    const written = await this.#write(key, { captured: inVersion, existing, type }, signal);
     if (written.kind === 'obstacle' && existing !== undefined) return { ...written, isUpdate: true };
     return written.kind === 'accepted' ? { ...written, note: written.note ?? note } : written;
   }
@@ -164,7 +153,12 @@ export class ObjectDryRunner {
     rules: NamespaceRules,
     signal: AbortSignal,
   ): Promise<DryRunAnswer> {
-    const prepared = prepare({ ...captured, apiVersion }, [], this.#scenario, this.#point.manifest).object;
+    const prepared = prepare(
+      { ...captured, apiVersion },
+      [],
+      this.#context.scenario,
+      this.#point.manifest,
+    ).object;
     const object = captured.kind === 'Pod' ? await this.#admissible(prepared, true, signal) : prepared;
     const inspect = async (moved: KubeObject): Promise<DryRunAnswer | undefined> => {
       const obstacle = await checkPrunedFields(this.#target, { key, captured: moved, type }, signal);
@@ -191,8 +185,7 @@ export class ObjectDryRunner {
         ? undefined
         : this.#target.namespaceBlocker(`Namespace/${name}`, name, found);
       if (obstacle !== undefined) return { kind: 'obstacle', obstacle };
-      const context = { cluster: this.#cluster, point: this.#point, scenario: this.#scenario };
-      const rules = await pendingRules(context, name, found, signal);
+      const rules = await pendingRules(this.#context, name, found, signal);
       this.quotas.push(...(rules?.written ?? []).filter(({ kind }) => kind === 'ResourceQuota'));
       return { kind: 'usable', exists: !isCreated, rules };
     });
@@ -201,8 +194,7 @@ export class ObjectDryRunner {
   /** Sends exactly the write that a restore would send, as a dry run. @throws KubeError */
   async #write(key: string, found: RestoreCandidate, signal: AbortSignal): Promise<DryRunAnswer> {
     const { captured, existing, type } = found;
-    const context = { cluster: this.#cluster, point: this.#point, scenario: this.#scenario };
-    const decision = await decideInTarget(context, key, found, signal);
+    const decision = await decideInTarget(this.#context, key, found, signal);
     const { name: cluster } = this.#cluster;
     switch (decision.kind) {
       case 'adopt':
@@ -215,31 +207,29 @@ export class ObjectDryRunner {
           : undefined;
         if (pruned !== undefined) return { kind: 'obstacle', obstacle: pruned };
         const owners = await this.#target.owners.of(captured, signal);
-        const prepared = prepare(captured, owners, this.#scenario, this.#point.manifest);
+        const prepared = prepare(captured, owners, this.#context.scenario, this.#point.manifest);
         const object =
           existing?.kind === 'PersistentVolumeClaim'
             ? withSourceOf(asBound(prepared.object, existing), existing)
             : prepared.object;
-        return this.#dryRun(key, object, { force: true, newAs: isNew ? type.resource : undefined }, signal);
+        const answer = await this.#dryRun(key, object, signal);
+        return isNew && answer.kind === 'accepted' ? { ...answer, newAs: type.resource } : answer;
       }
       case 'complement':
-        return this.#dryRun(
-          key,
-          normalizeWithoutOwners(captured),
-          { force: false, newAs: undefined },
-          signal,
-        );
-      case 'accept':
-        return this.#accept(captured, decision, context, signal);
+        return this.#dryRun(key, normalizeWithoutOwners(captured), signal, { force: false });
+      case 'accept': {
+        const { note } =
+          captured.kind === 'Namespace'
+            ? await completeNamespace(this.#context, captured, decision.existing, { dryRun: true }, signal)
+            : decision;
+        return { kind: 'accepted', note };
+      }
       case 'foreign':
         return { kind: 'obstacle', obstacle: foreign(key, cluster, decision) };
       case 'being-deleted':
         break;
     }
-    return {
-      kind: 'obstacle',
-      obstacle: beingDeleted(key, 'an object with this name', decision.existing, cluster),
-    };
+    return { kind: 'obstacle', obstacle: nameBeingDeleted(key, decision.existing, cluster) };
   }
 
   /** A PVC is replaced, not updated, so it needs no dry run. @throws KubeError */
@@ -249,10 +239,10 @@ export class ObjectDryRunner {
     existing: KubeObject,
     signal: AbortSignal,
   ): Promise<DryRunAnswer> {
-    if (captured.kind === 'PersistentVolumeClaim') return { kind: 'accepted', newAs: undefined };
+    if (captured.kind === 'PersistentVolumeClaim') return { kind: 'accepted' };
     const owners = await this.#target.owners.of(captured, signal);
-    const { object } = prepare(captured, owners, this.#scenario, this.#point.manifest);
-    const answer = await this.#dryRun(key, object, { force: true, newAs: undefined }, signal);
+    const { object } = prepare(captured, owners, this.#context.scenario, this.#point.manifest);
+    const answer = await this.#dryRun(key, object, signal);
     const fields = contentDifferences(captured, existing).filter(
       (field) => !ACTIVATION_FIELDS.includes(field),
     );
@@ -261,24 +251,12 @@ export class ObjectDryRunner {
       : { ...answer, note: `is adopted, and gets the source's ${firstFew(fields, 5)}` };
   }
 
-  /** @throws KubeError */
-  async #accept(
-    captured: KubeObject,
-    { existing, note }: Extract<Decision, { kind: 'accept' }>,
-    context: DecisionContext,
-    signal: AbortSignal,
-  ): Promise<DryRunAnswer> {
-    if (captured.kind !== 'Namespace') return { kind: 'accepted', newAs: undefined, note };
-    const completed = await completeNamespace(context, captured, existing, { dryRun: true }, signal);
-    return { kind: 'accepted', newAs: undefined, note: completed.note };
-  }
-
   /** Pod policies check Pods, not their owners, so one Pod of each kind is dry-run as well. @throws KubeError */
   async #pods(key: string, captured: KubeObject, own: Place, signal: AbortSignal): Promise<DryRunAnswer> {
     const entry = this.#entries.get(key);
     const template = startsPods(captured, entry) ? podOf(captured) : undefined;
     const recorded = operatorPods(captured, entry).map((group) => podFor(captured, group));
-    let result: DryRunAnswer = { kind: 'accepted', newAs: undefined };
+    let result: DryRunAnswer = { kind: 'accepted' };
     for (const pod of template === undefined ? recorded : [template]) {
       const { namespace } = pod.metadata;
       // An operator may run the Pods in a namespace that is not part of the recovery.
@@ -302,15 +280,16 @@ export class ObjectDryRunner {
     { exists, rules }: Place,
     signal: AbortSignal,
   ): Promise<DryRunAnswer> {
-    const inStandIn =
-      rules &&
-      (await this.standIns.ask(
-        { key, rules, resource: 'pods', object: await this.#admissible(pod, true, signal) },
-        signal,
-      ));
+    const question = rules && {
+      key,
+      rules,
+      resource: 'pods',
+      object: await this.#admissible(pod, true, signal),
+    };
+    const inStandIn = question && (await this.standIns.ask(question, signal));
     if (inStandIn !== undefined && !(exists && isUndecided(inStandIn))) return inStandIn;
     const object = await this.#admissible(pod, false, signal);
-    return either(inStandIn, await this.#dryRun(key, object, { force: true, newAs: undefined }, signal));
+    return either(inStandIn, await this.#dryRun(key, object, signal));
   }
 
   /** A stand-in gets each ServiceAccount that a Pod names. */
@@ -324,18 +303,16 @@ export class ObjectDryRunner {
   async #dryRun(
     key: string,
     object: KubeObject,
-    { force, newAs }: { readonly force: boolean; readonly newAs: string | undefined },
     signal: AbortSignal,
+    { force } = { force: true },
   ): Promise<DryRunAnswer> {
-    try {
-      const options = { fieldManager: FIELD_MANAGER, force, dryRun: true };
-      const apply = (candidate: KubeObject): Promise<KubeObject> =>
-        withSecondAttempt(() => this.#cluster.apply(candidate, options, signal), signal);
-      return { kind: 'accepted', newAs, written: await offerChoices(this.#cluster, object, apply, signal) };
-    } catch (error) {
-      if (signal.aborted || !(error instanceof KubeError)) throw error;
-      return explain(this.#point, key, object, error);
-    }
+    const options = { fieldManager: FIELD_MANAGER, force, dryRun: true };
+    const apply = (candidate: KubeObject): Promise<KubeObject> =>
+      withSecondAttempt(() => this.#cluster.apply(candidate, options, signal), signal);
+    const written = await orError(offerChoices(this.#cluster, object, apply, signal), KubeError, signal);
+    return written instanceof KubeError
+      ? explain(this.#point, key, object, written)
+      : { kind: 'accepted', written };
   }
 }
 

@@ -6,8 +6,9 @@ import { type Clock, elapsed, fromRfc3339, millis, minutes, seconds } from '../.
 import { STAND_IN_LABEL } from '../../../domain/objects/own-names.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
-import { removeExactly, unlessCode } from '../../../system/kube/requests.ts';
+import { createIfAbsent, removeExactly, unlessCode } from '../../../system/kube/requests.ts';
 import { NAMESPACES, RESOURCE_QUOTAS } from '../../../system/kube/resource-types.ts';
+import { orError } from '../../../system/runtime/deadline.ts';
 import { metadataOf, type NamespaceRules } from './namespace-rules.ts';
 
 /** A deletion may be denied, and hangs while an aggregated API is down. A namespace has no more stand-ins than these. */
@@ -28,7 +29,7 @@ export const isStandIn = ({ metadata: { name, labels } }: KubeObject): boolean =
 export async function copyInto(cluster: Cluster, namespace: string, object: KubeObject, signal: AbortSignal) {
   const { status: _, ...content } = object;
   const copy = { ...content, metadata: { namespace, name: object.metadata.name, ...metadataOf(object) } };
-  await unlessCode(cluster.create(copy, signal), 'AlreadyExists', undefined);
+  await createIfAbsent(copy, cluster, signal);
 }
 
 /**
@@ -87,15 +88,11 @@ export async function removeStandIn(
   standIn: KubeObject,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
-  try {
-    await unlessCode(removeExactly(cluster, NAMESPACES, standIn, signal), 'Conflict', false);
-    return [];
-  } catch (error) {
-    if (signal.aborted || !(error instanceof KubeError)) throw error;
-    return [
-      `the stand-in namespace ${standIn.metadata.name} stays in ${cluster.name} (${error.message}): allow the deletion of namespaces with the label ${STAND_IN_LABEL}`,
-    ];
-  }
+  const error = await orError(removeExactly(cluster, NAMESPACES, standIn, signal), KubeError, signal);
+  if (!(error instanceof KubeError) || error.code === 'Conflict') return [];
+  return [
+    `the stand-in namespace ${standIn.metadata.name} stays in ${cluster.name} (${error.message}): allow the deletion of namespaces with the label ${STAND_IN_LABEL}`,
+  ];
 }
 
 /** Deletes the stand-ins of dry runs that were interrupted. @throws KubeError once it has tried all of them */

@@ -127,7 +127,7 @@ export class StandIns {
       else if (this.#opened.get(id) === opening) this.#opened.delete(id);
     }
     this.accepted.set(inputs, acceptance);
-    return { kind: 'accepted', newAs: undefined, written: acceptance.written };
+    return { kind: 'accepted', written: acceptance.written };
   }
 
   async #open(rules: NamespaceRules, id: string, signal: AbortSignal) {
@@ -152,13 +152,13 @@ export class StandIns {
     try {
       if (object.kind === 'Pod') await copyInto(cluster, standIn, this.#accountOf(object), signal);
       const written = neededOf(await offerChoices(cluster, moved, create, signal));
-      return (await inspect?.(moved)) ?? { kind: 'accepted', newAs: undefined, written };
+      return (await inspect?.(moved)) ?? { kind: 'accepted', written };
     } catch (error) {
       if (signal.aborted || !(error instanceof KubeError) || isServerError(error)) throw error;
       // The stand-in has these objects already. The API server checks the quota and the name last.
       const isCopied =
         error.denial === 'quota' && ['ServiceAccount', 'ResourceQuota', 'LimitRange'].includes(object.kind);
-      if (error.code === 'AlreadyExists' || isCopied) return { kind: 'accepted', newAs: undefined };
+      if (error.code === 'AlreadyExists' || isCopied) return { kind: 'accepted' };
       const live = await cluster.get(NAMESPACES, { name: standIn }, signal);
       if (live === undefined || !isPresent(live)) return undefined;
       const message = error.message.replaceAll(standIn, namespace.metadata.name);

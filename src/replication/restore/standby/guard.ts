@@ -3,10 +3,11 @@
  * a standby request is in flight. Every change therefore carries the resourceVersion at which the object was seen to
  * be a standby, and the API server rejects it if that is stale. Creates need no guard, as they cannot overwrite.
  */
+
+import { fieldsAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey, refKey } from '../../../api/object.ts';
 import { isStandby } from '../../../domain/data/standby/annotation.ts';
-import type { Cluster, ResourceType } from '../../../system/kube/cluster.ts';
-import type { Key } from '../../../system/kube/controller/reconciler.ts';
+import type { Cluster } from '../../../system/kube/cluster.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
 
 interface Observed {
@@ -49,23 +50,13 @@ export function onlyStandby(cluster: Cluster): Cluster {
       return record(await cluster.apply(bound, options, signal));
     },
     mergePatch: async (type, key, patch, signal) => {
-      const resourceVersion = versionOf(keyOf(type, key));
-      const bound = withVersion(patch, resourceVersion);
+      const resourceVersion = versionOf(refKey({ group: type.group, kind: type.kind, ...key }));
+      const bound = { ...patch, metadata: { ...fieldsAt(patch, 'metadata'), resourceVersion } };
       return record(await cluster.mergePatch(type, key, bound, signal));
     },
     remove: async (type, key, signal, options) => {
-      const resourceVersion = versionOf(keyOf(type, key));
+      const resourceVersion = versionOf(refKey({ group: type.group, kind: type.kind, ...key }));
       return cluster.remove(type, key, signal, { ...options, resourceVersion });
     },
   };
-}
-
-function keyOf({ group, kind }: ResourceType, key: Key) {
-  return refKey({ group, kind, ...key });
-}
-
-function withVersion(patch: object, resourceVersion: string): object {
-  const metadata: unknown = 'metadata' in patch ? patch.metadata : undefined;
-  const others = typeof metadata === 'object' ? metadata : {};
-  return { ...patch, metadata: { ...others, resourceVersion } };
 }

@@ -5,6 +5,7 @@ import { isViewKind } from '../../../domain/graph/selection/platform-objects.ts'
 import { kindName } from '../../../domain/objects/kinds.ts';
 import type { Cluster, ResourceType } from '../../../system/kube/cluster.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
+import { orError } from '../../../system/runtime/deadline.ts';
 import { inParallel } from '../../../system/runtime/parallel.ts';
 import type { ScenarioIdentity } from '../../scenario.ts';
 
@@ -40,25 +41,14 @@ export async function listScenarioObjects(
   const found = new Map<string, Live>();
   await inParallel(types, PARALLEL, async (type) => {
     const isNeeded = needed.has(kindName(type.group, type.kind));
-    for (const object of await listed(cluster, type, labelSelector, isNeeded, signal))
+    const list = await orError(cluster.list(type, { labelSelector }, signal), KubeError);
+    if (list instanceof KubeError) {
+      const isGone = list.code === 'NotFound' || list.status === 405;
+      if (isGone || (list.code === 'Forbidden' && !isNeeded)) return;
+      throw list;
+    }
+    for (const object of list.items)
       if (scenarioOf(object) !== undefined) found.set(objectKey(object), { object, type });
   });
   return found;
-}
-
-async function listed(
-  cluster: Cluster,
-  type: ResourceType,
-  labelSelector: string,
-  isNeeded: boolean,
-  signal: AbortSignal,
-): Promise<readonly KubeObject[]> {
-  try {
-    return (await cluster.list(type, { labelSelector }, signal)).items;
-  } catch (error) {
-    const isGone = error instanceof KubeError && (error.code === 'NotFound' || error.status === 405);
-    const isHidden = error instanceof KubeError && error.code === 'Forbidden' && !isNeeded;
-    if (isGone || isHidden) return [];
-    throw error;
-  }
 }

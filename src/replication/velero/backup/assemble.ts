@@ -3,25 +3,27 @@
  * their restore order, and how the data of each PVC is stored. The archive is not modified and may contain more.
  */
 import { textAt } from '../../../api/fields.ts';
+import { groupOf, type KubeObject, type ObjectRef, refKey } from '../../../api/object.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { Clock, Instant } from '../../../domain/base/time.ts';
 import { sameStorageWarnings } from '../../../domain/data/volumes/same-storage.ts';
 import { isBoundTo } from '../../../domain/data/volumes/volume-binding.ts';
 import { excludedSince } from '../../../domain/executions/protection/excluded-since.ts';
-import type { LeftOut } from '../../../domain/graph/types.ts';
+import { kindName } from '../../../domain/objects/kinds.ts';
 import type { PointManifest, PointObject } from '../../../domain/objects/point-format/point.ts';
+import type { ResourceType } from '../../../system/kube/cluster.ts';
+import type { Key } from '../../../system/kube/controller/reconciler.ts';
 import { baselinesFromManifest, updateBaselines } from '../../capture/baselines.ts';
 import { draftOf } from '../../capture/build-manifest.ts';
-import { type Collection, collectFrom, dependencyDetailsOf } from '../../capture/collect.ts';
-import { restoreOrderOf } from '../../capture/restore-order.ts';
-import type { CaptureResult, Regions } from '../../engine.ts';
+import { type Collection, collectFrom, dependencyDetailsOf, restoreOrderOf } from '../../capture/collect.ts';
+import type { Regions, Unorderable } from '../../engine.ts';
 import { objectDigest, sha256 } from '../../objects/digest.ts';
 import { readArchive } from '../../points/archive.ts';
 import type { ScenarioIdentity } from '../../scenario.ts';
-import { withSource } from '../../volumes/choose/source-volume.ts';
+import type { SourceReader } from '../../source/reader.ts';
+import { withSource } from '../../volumes/choose/facts.ts';
 import { volumesOf } from '../results/volume-info.ts';
-import { archiveReader } from './archive-reader.ts';
-import { wantsData } from './backup-request.ts';
+import { wantsData } from './request.ts';
 
 export interface BackupContents {
   readonly name: string;
@@ -33,20 +35,7 @@ export interface BackupContents {
    * The state of the source when the backup was requested. It adds what the archive lacks: the kinds that the
    * cluster serves, and the owners that determine which objects to exclude. Undefined for an imported backup.
    */
-  readonly live:
-    | Pick<
-        Collection,
-        | 'included'
-        | 'listed'
-        | 'leftOut'
-        | 'notChosen'
-        | 'kinds'
-        | 'injectors'
-        | 'unselected'
-        | 'grant'
-        | 'denied'
-      >
-    | undefined;
+  readonly live: Collection | undefined;
   /** Warnings about the source and the hooks. */
   readonly warnings?: readonly string[];
   /** The previous recovery point, if any. */
@@ -68,7 +57,7 @@ export type Assembled =
       /** refKeys of everything in the archive. */
       readonly archived: ReadonlySet<string>;
     }
-  | Extract<CaptureResult, { kind: 'nothing-selected' | 'unorderable' }>;
+  | Unorderable;
 
 /** @throws PointDamagedError when the archive cannot be read, InvalidRulesError */
 export async function assemble(
@@ -83,17 +72,14 @@ export async function assemble(
   const types = live?.kinds.all ?? [];
   const objects = await readArchive(archive);
   const hidden = new Set(leftOut.map(({ key }) => key));
-  const selected = await collectFrom(
-    spec,
-    { ...archiveReader({ objects, types, hidden }), grant: live?.grant },
-    signal,
-  );
+  const reader = { ...archiveReader({ objects, types, hidden }), grant: live?.grant };
+  const selected = await collectFrom(spec, reader, signal);
   const collection = {
     ...selected,
     resourceVersions: {},
     listed: live?.listed ?? selected.listed,
     unselected: live?.unselected ?? new Map(),
-    leftOut: union(leftOut, selected.leftOut),
+    leftOut: [...leftOut, ...selected.leftOut.filter(({ key }) => !hidden.has(key))],
     notChosen: live?.notChosen ?? selected.notChosen,
     injectors: live?.injectors ?? [],
     denied: live?.denied ?? [],
@@ -160,7 +146,54 @@ function isEdited({ key, digest, resourceVersion }: PointObject, live: BackupCon
   return before?.metadata.resourceVersion === resourceVersion && objectDigest(before) !== digest;
 }
 
-function union(first: readonly LeftOut[], second: readonly LeftOut[]): readonly LeftOut[] {
-  const keys = new Set(first.map(({ key }) => key));
-  return [...first, ...second.filter(({ key }) => !keys.has(key))];
+// Presents the objects of a backup as a SourceReader, so that the same code selects a scenario's objects from an
+// archive and from the live cluster.
+
+export interface Archived {
+  /** By refKey. */
+  readonly objects: ReadonlyMap<string, KubeObject>;
+  /** The known kinds of the source cluster. Other kinds are inferred from the archived objects. */
+  readonly types: readonly ResourceType[];
+  /** The refKeys of objects that the reader omits. */
+  readonly hidden: ReadonlySet<string>;
+}
+
+export function archiveReader({ objects, types, hidden }: Archived): SourceReader {
+  const known = new Map(types.map((type) => [kindName(type.group, type.kind), type]));
+  const visible = new Map([...objects].filter(([key]) => !hidden.has(key)));
+  for (const object of visible.values()) {
+    const id = kindName(groupOf(object.apiVersion), object.kind);
+    if (!known.has(id)) known.set(id, typeOf(object));
+  }
+  const lookup = (group: string, kind: string) => known.get(kindName(group, kind));
+  return {
+    kinds: { all: [...known.values()], lookup, failed: [] },
+    get: async (type, key) => visible.get(refKey(refFor(type, key))),
+    list: async (type, namespace) => ({
+      items: [...visible.values()].filter(
+        (object) =>
+          isOfType(object, type) && (namespace === undefined || object.metadata.namespace === namespace),
+      ),
+      resourceVersion: '',
+    }),
+  };
+}
+
+function refFor({ group, kind, namespaced }: ResourceType, { namespace, name }: Key): ObjectRef {
+  return namespaced && namespace !== undefined ? { group, kind, namespace, name } : { group, kind, name };
+}
+
+const isOfType = ({ apiVersion, kind }: KubeObject, type: ResourceType): boolean =>
+  kind === type.kind && groupOf(apiVersion) === type.group;
+
+/** Infers a type from an object. The plural name is a guess, which collection never uses. */
+export function typeOf({ apiVersion, kind, metadata }: KubeObject): ResourceType {
+  return {
+    group: groupOf(apiVersion),
+    version: apiVersion.slice(apiVersion.indexOf('/') + 1),
+    resource: `${kind.toLowerCase()}s`,
+    kind,
+    namespaced: metadata.namespace !== undefined,
+    verbs: ['get', 'list', 'create'],
+  };
 }

@@ -9,42 +9,38 @@ import type { Cluster } from '../../../system/kube/cluster.ts';
 import { KubeError, type KubeErrorCode } from '../../../system/kube/errors.ts';
 import { sizeOf } from '../../../system/memory/object-size.ts';
 import { scenarioKey } from '../../capture/capture-cache.ts';
-import { type Collection, collect } from '../../capture/collect.ts';
+import { type Collection, collect, restoreOrderOf } from '../../capture/collect.ts';
 import { forbiddenReadWarnings } from '../../capture/reader-warnings.ts';
-import { restoreOrderOf } from '../../capture/restore-order.ts';
 import type { CaptureResult, Regions } from '../../engine.ts';
 import { type HookedResult, hasCaptureHooks, withCaptureHooks } from '../../hooks/hook-order.ts';
 import { newestPoint } from '../../points/points.ts';
-import { checkStoreWritable } from '../../points/write-check.ts';
+import { checkStoreWritable } from '../../points/publish.ts';
 import type { ScenarioIdentity } from '../../scenario.ts';
-import { assertCapturedKindsServed, failedApiWarnings } from '../../source/failed-apis.ts';
+import { assertCapturedKindsServed, failedApiWarnings } from '../../source/reader.ts';
 import { discardBackup } from '../clean.ts';
 import { checkLocation } from '../location.ts';
-import type { VeleroSettings } from '../settings.ts';
+import type { VeleroDeps, VeleroSettings } from '../settings.ts';
 import type { Stage } from '../stage.ts';
-import { awaitAndPublish, type VeleroDeps, waitForBackup } from './publish.ts';
-import { createBackup, type Requested, requestBackup } from './request.ts';
-import { requestedClass } from './requested-volumes.ts';
-import { FROZEN_QUEUE_TIMEOUT, untilIdle } from './until-idle.ts';
+import { awaitAndPublish, waitForBackup } from './publish.ts';
+import {
+  createBackup,
+  FROZEN_QUEUE_TIMEOUT,
+  type Requested,
+  requestBackup,
+  requestedClass,
+  untilIdle,
+} from './request.ts';
 
 /** See Engine.capture. @throws VeleroProblem, KubeError, StoreError, InvalidRulesError */
 export async function capture(
   deps: VeleroDeps,
   scenario: ScenarioIdentity,
   spec: DRScenarioSpec,
-  {
-    source,
-    recovery,
-    isSourceHealthy = false,
-    isSourceFenced = false,
-    isRequested = false,
-    baselines,
-    lastGood,
-    beforePublish,
-  }: Regions,
+  regions: Regions,
   signal: AbortSignal,
 ): Promise<CaptureResult> {
   const { settings, clock, store } = deps;
+  const { source, recovery, isSourceFenced = false, isRequested = false } = regions;
   // Check the location first, because Velero's status explains problems with the shared bucket better.
   await checkLocation(source, settings, 'write', signal);
   await checkStoreWritable(store, scenario, signal);
@@ -76,9 +72,7 @@ export async function capture(
       const withheld = forbiddenReadWarnings(live.forbidden, spec.source.region);
       const sourceWarnings = [...live.unknownNameWarnings, ...withheld, ...failedApiWarnings(live.kinds)];
       const warnings = [...recoveryWarnings, ...sourceWarnings, ...copied.warnings];
-      const isRunning = isSourceHealthy && !isSourceFenced;
-      const run = { requested, warnings, live, scenario, spec, source, recovery, isSourceHealthy: isRunning };
-      return await awaitAndPublish({ ...run, baselines, lastGood, beforePublish }, deps, signal);
+      return await awaitAndPublish({ ...regions, requested, warnings, live, scenario, spec }, deps, signal);
     }
     for (const name of requestedNames) await discardBackup(name, scenario, source, deps, signal);
     return { kind: 'incomplete', messages: copied.messages };
@@ -96,7 +90,7 @@ async function collectKnown(
   signal: AbortSignal,
 ): Promise<Collection> {
   // Velero's archive is read into memory whole, so offloaded values count as in memory too.
-  const budget = deps.memory?.budget(scenarioKey(scenario), (object) => {
+  const budget = deps.memory.budget(scenarioKey(scenario), (object) => {
     const { total } = sizeOf(object);
     return { total, inMemory: total };
   });
@@ -156,12 +150,8 @@ async function copyBetweenHooks(
   const copied = await withCaptureHooks(captureHooks, source, deps, signal, async () => {
     const requested = await request();
     if (requested.isAdopted) return requested;
-    await waitForBackup(
-      requested.name,
-      { source, volumes, stopAt: isCopied, queued: FROZEN_QUEUE_TIMEOUT },
-      deps,
-      signal,
-    );
+    const options = { source, volumes, stopAt: isCopied, queued: FROZEN_QUEUE_TIMEOUT };
+    await waitForBackup(requested.name, options, deps, signal);
     return requested;
   });
   if (copied.kind === 'failed' || !copied.value.isAdopted) return copied;

@@ -5,7 +5,7 @@ import { shop, specWith, type VeleroWorld, veleroWorld } from '../../../../test/
 import type { KubeObject } from '../../../api/object.ts';
 import { writeArchive } from '../../points/archive.ts';
 import { archiveKey, backupKey, extraKey } from '../../points/layout.ts';
-import { typeOf } from './archive-reader.ts';
+import { typeOf } from './assemble.ts';
 import { importVeleroBackup } from './import.ts';
 
 const { signal } = new AbortController();

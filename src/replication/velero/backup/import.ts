@@ -12,15 +12,14 @@ import { pvcNameFromKey } from '../../../domain/data/volumes/unprotected.ts';
 import { describeCycle, describeUnknownEdge } from '../../../domain/graph/types.ts';
 import type { PointManifest } from '../../../domain/objects/point-format/point.ts';
 import type { Store } from '../../../system/store/store.ts';
-import { type CaptureResult, type Imported, PointDamagedError } from '../../engine.ts';
-import { archiveKey, backupKey } from '../../points/layout.ts';
+import { type Imported, PointDamagedError, type Unorderable } from '../../engine.ts';
+import { archiveKey, backupKey, logKey } from '../../points/layout.ts';
 import { type DecryptedManifest, decryptManifest, writeManifest } from '../../points/manifest-file.ts';
 import { parseJson } from '../../points/record-file.ts';
 import { isSameName, type ScenarioIdentity } from '../../scenario.ts';
-import { logKey, readBackupFile } from '../results/backup-files.ts';
-import { pvcOperations } from '../results/operations.ts';
+import { readBackupFile } from '../results/results.ts';
 import { withLog } from '../results/velero-log.ts';
-import { failedVolumes, veleroOnlyVolumes } from '../results/volume-info.ts';
+import { failedVolumes, pvcOperations, veleroOnlyVolumes } from '../results/volume-info.ts';
 import { type Assembled, assemble } from './assemble.ts';
 import { errorsOfSelection, withErrorTexts, withErrorWarning } from './partially-failed.ts';
 
@@ -44,8 +43,10 @@ export async function importVeleroBackup(
   const record = backup && fieldsAt(parseJson(backup));
   if (record === undefined) return { kind: 'not-found' };
   const phase = textAt(record, 'status', 'phase');
-  if (phase !== 'Completed' && phase !== 'PartiallyFailed')
-    return rejectUnfinished(name, phase, store, signal);
+  if (phase !== 'Completed' && phase !== 'PartiallyFailed') {
+    const summary = `Velero backup ${name} is ${phase ?? 'not finished'}: a backup can be restored only if it is Completed, or PartiallyFailed with no errors in the scenario's objects`;
+    return unusable(phase === 'Failed' ? await withLog(summary, logKey(name), store, signal) : summary);
+  }
   const capturedAt = fromRfc3339(textAt(record, 'status', 'startTimestamp') ?? '');
   const archive = await store.get(archiveKey(name), signal);
   if (capturedAt === undefined || archive === undefined)
@@ -87,16 +88,6 @@ function unrestorableData(
   return moved.length === 0 || replication.engine === 'velero'
     ? undefined
     : `Velero backup ${name} has volume data from a data mover, which the native engine cannot restore: ${firstFew(moved, 3)}. These PVCs would come back empty. Set spec.replication.engine to velero`;
-}
-
-async function rejectUnfinished(
-  name: string,
-  phase: string | undefined,
-  store: Store,
-  signal: AbortSignal,
-): Promise<Imported> {
-  const summary = `Velero backup ${name} is ${phase ?? 'not finished'}: a backup can be restored only if it is Completed, or PartiallyFailed with no errors in the scenario's objects`;
-  return unusable(phase === 'Failed' ? await withLog(summary, logKey(name), store, signal) : summary);
 }
 
 /**
@@ -151,10 +142,7 @@ function knownPoint(
   return dataProblem === undefined ? { kind: 'imported', point: file.point } : unusable(dataProblem);
 }
 
-function explain(
-  name: string,
-  result: Extract<CaptureResult, { kind: 'nothing-selected' | 'unorderable' }>,
-): string {
+function explain(name: string, result: Unorderable): string {
   if (result.kind === 'nothing-selected')
     return `Velero backup ${name} contains no objects that match the scenario's spec.resources`;
   const { problem } = result;

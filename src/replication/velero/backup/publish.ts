@@ -1,54 +1,38 @@
 /** Waits for a requested Backup to finish, and publishes its manifest if the recovery point is complete. */
-
 import { numberAt } from '../../../api/fields.ts';
-import type { KubeObject } from '../../../api/object.ts';
+import { isPresent, refOf } from '../../../api/object.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
-import { type Clock, fromRfc3339, type Millis } from '../../../domain/base/time.ts';
+import type { VolumesSpec } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
+import { fromRfc3339 } from '../../../domain/base/time.ts';
 import { nextSequence } from '../../../domain/data/points/point-order.ts';
 import { previouslyCopiedPvcs } from '../../../domain/data/volumes/carry-forward.ts';
 import { snapshotTimeoutOf } from '../../../domain/data/volumes/snapshots.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
-import { createIfAbsent } from '../../../system/kube/create-if-absent.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
-import type { Memory } from '../../../system/memory/size-limits.ts';
-import type { Log } from '../../../system/runtime/log.ts';
-import { requiredKey, type Store } from '../../../system/store/store.ts';
-import type { Collection } from '../../capture/collect.ts';
-import { deletedNamespaceMessages } from '../../capture/deleted-namespaces.ts';
+import { createIfAbsent, MAX_PARALLEL_REQUESTS } from '../../../system/kube/requests.ts';
+import { qualifiedResource } from '../../../system/kube/resource-types.ts';
+import { orError } from '../../../system/runtime/deadline.ts';
+import { inParallel } from '../../../system/runtime/parallel.ts';
+import { requiredKey } from '../../../system/store/store.ts';
+import { type Collection, deletedNamespaceMessages } from '../../capture/collect.ts';
 import { type CaptureResult, PointDamagedError, type Regions } from '../../engine.ts';
-import { archiveKey } from '../../points/layout.ts';
-import { type ListingDeps, manifestKeys, publishedPoints } from '../../points/list.ts';
+import { archiveKey, logKey } from '../../points/layout.ts';
+import { manifestKeys, publishedPoints } from '../../points/list.ts';
 import { writeManifest } from '../../points/manifest-file.ts';
 import { newestPoint } from '../../points/points.ts';
 import type { ScenarioIdentity } from '../../scenario.ts';
 import { discardBackup } from '../clean.ts';
-import { veleroType } from '../location.ts';
-import { VeleroProblem } from '../problem.ts';
-import { logKey, readBackupFile } from '../results/backup-files.ts';
-import { pvcOperations } from '../results/operations.ts';
+import { VeleroProblem, veleroType } from '../location.ts';
+import { messagesAbout, readBackupFile, readResults } from '../results/results.ts';
 import { describeLogErrors, withLog } from '../results/velero-log.ts';
-import { failedVolumes } from '../results/volume-info.ts';
-import type { VeleroSettings } from '../settings.ts';
-import type { Stage } from '../stage.ts';
+import { failedVolumes, pvcOperations } from '../results/volume-info.ts';
+import type { VeleroDeps } from '../settings.ts';
 import { type Ended, untilEnded, type WaitOptions } from '../until-ended.ts';
 import { type Assembled, assemble } from './assemble.ts';
-import { copyOf } from './backup-request.ts';
-import { missingObjects } from './completeness.ts';
 import { withErrorWarning } from './partially-failed.ts';
-import type { Requested } from './request.ts';
-import { dataLossMessages, omittedVolumes, unmetRequests } from './requested-volumes.ts';
+import { copyOf, dataLossMessages, omittedVolumes, type Requested, unmetRequests } from './request.ts';
 
-export interface VeleroDeps extends ListingDeps {
-  readonly clock: Clock;
-  readonly settings: VeleroSettings;
-  readonly memory?: Memory | undefined;
-  /** The points that this process is capturing. They are never garbage collected as incomplete. */
-  readonly busy: Set<string>;
-  /** Uid of the objective cluster, when known: recorded in every point. */
-  readonly objective?: string | undefined;
-}
-
-export interface Run {
+export interface Run extends Regions {
   readonly requested: Requested;
   /** Warnings about an unreachable recovery region, undiscoverable APIs and tolerated hook failures. */
   readonly warnings: readonly string[];
@@ -56,12 +40,6 @@ export interface Run {
   readonly live: Collection;
   readonly scenario: ScenarioIdentity;
   readonly spec: DRScenarioSpec;
-  readonly source: Cluster;
-  readonly recovery: Cluster | undefined;
-  readonly isSourceHealthy: boolean;
-  readonly baselines?: Regions['baselines'];
-  readonly lastGood?: Regions['lastGood'];
-  readonly beforePublish?: Regions['beforePublish'];
 }
 
 /** @throws VeleroProblem, KubeError, StoreError, InvalidRulesError */
@@ -83,7 +61,14 @@ export async function awaitAndPublish(
     await discardBackup(requested.name, run.scenario, source, deps, signal);
     return result;
   }
-  if (recovery !== undefined) await copyBackupObject(ended.object, recovery, deps, signal);
+  // Velero's own sync takes up to two minutes. A missing copy only delays users of the `velero` CLI.
+  const error =
+    recovery && (await orError(createIfAbsent(copyOf(ended.object), recovery, signal), KubeError, signal));
+  if (error !== undefined)
+    deps.log.warn(
+      { cluster: recovery?.name, backup: requested.name, problem: error.message },
+      'failed to copy the Backup object; Velero will sync it to this cluster automatically',
+    );
   return result;
 }
 
@@ -96,33 +81,30 @@ async function publishEnded(
   const { name } = run.requested;
   const subject = `Velero backup ${name}`;
   const { store } = deps;
-  if (stage.kind === 'failed') {
-    const reason = await withLog(stage.reason, logKey(name), store, signal);
-    return { kind: 'incomplete', messages: [`${subject} failed: ${reason}`] };
-  }
+  if (stage.kind === 'failed')
+    return incomplete(`${subject} failed: ${await withLog(stage.reason, logKey(name), store, signal)}`);
   const deleted = await deletedNamespaceMessages(run.live, run.source, signal);
-  if (deleted.length > 0) return { kind: 'incomplete', messages: deleted };
+  if (deleted.length > 0) return incomplete(...deleted);
   const archive = await store.get(archiveKey(name), signal);
-  if (archive === undefined) throw notInStore(name, store);
+  if (archive === undefined)
+    throw new VeleroProblem(
+      'LocationMismatch',
+      `Velero reports backup ${name} as complete, but it is not in ${store.location}: point the BackupStorageLocation and replication.store.s3 at the same server`,
+    );
   const volumeInfo = await readBackupFile(store, name, 'volumeinfo.json.gz', signal);
   const capturedAt = fromRfc3339(run.requested.capturedAt);
   if (capturedAt === undefined)
-    return {
-      kind: 'incomplete',
-      messages: [`${subject} has no valid capture time; a new backup will be created`],
-    };
+    return incomplete(`${subject} has no valid capture time; a new backup will be created`);
   const { live, warnings, baselines, lastGood } = run;
   const newest = await newestPoint(deps, run.scenario, signal);
-  const { objective } = deps;
-  const context = {
-    before: newest?.manifest,
-    isHealthy: run.isSourceHealthy,
-    baselines,
-    lastGood,
-    capturedAt,
-  };
-  const contents = { ...context, name, archive, volumeInfo, live, warnings, objective };
-  const assembled = await assemble(contents, run.scenario, run.spec, deps.clock, signal).catch(damaged);
+  const isHealthy = run.isSourceHealthy === true && run.isSourceFenced !== true;
+  const context = { before: newest?.manifest, isHealthy, baselines, lastGood, capturedAt };
+  const contents = { ...context, name, archive, volumeInfo, live, warnings, objective: deps.objective };
+  const assembled = await orError(
+    assemble(contents, run.scenario, run.spec, deps.clock, signal),
+    PointDamagedError,
+  );
+  if (assembled instanceof PointDamagedError) return incomplete(assembled.message);
   if (assembled.kind !== 'assembled') return assembled;
   const results = await readBackupFile(store, name, 'results.gz', signal);
   const isPartial = stage.kind === 'partially-failed';
@@ -131,10 +113,7 @@ async function publishEnded(
   if (first !== undefined) {
     const reported = problems.join('; ');
     const logErrors = isPartial ? await describeLogErrors(reported, logKey(name), store, signal) : undefined;
-    return {
-      kind: 'incomplete',
-      messages: [logErrors === undefined ? first : `${first}; ${logErrors}`, ...others],
-    };
+    return incomplete(logErrors === undefined ? first : `${first}; ${logErrors}`, ...others);
   }
   const complete = isPartial
     ? withErrorWarning(assembled.manifest, results, numberAt(object, 'status', 'errors'))
@@ -170,58 +149,72 @@ async function problemsOf(
   return [...missing, ...dataLossMessages(omitted, previouslyCopiedPvcs(newest?.manifest, spec))];
 }
 
-function damaged(error: unknown): Exclude<Assembled, { kind: 'assembled' }> | CaptureIncomplete {
-  if (error instanceof PointDamagedError) return { kind: 'incomplete', messages: [error.message] };
-  throw error;
-}
-type CaptureIncomplete = Extract<CaptureResult, { kind: 'incomplete' }>;
-
-function notInStore(name: string, store: Store): VeleroProblem {
-  return new VeleroProblem(
-    'LocationMismatch',
-    `Velero reports backup ${name} as complete, but it is not in ${store.location}: point the BackupStorageLocation and replication.store.s3 at the same server`,
-  );
-}
+const incomplete = (...messages: readonly string[]): CaptureResult => ({ kind: 'incomplete', messages });
 
 /** @throws what {@link untilEnded} throws */
 export async function waitForBackup(
   name: string,
-  { source, volumes, stopAt, queued }: FollowOptions,
+  {
+    source,
+    volumes,
+    ...options
+  }: Pick<WaitOptions, 'stopAt' | 'queued'> & { source: Cluster; volumes: VolumesSpec },
   deps: VeleroDeps,
   signal: AbortSignal,
 ): Promise<Ended> {
   const type = await veleroType(source, 'Backup', signal);
   const { namespace } = deps.settings;
-  const snapshots = snapshotTimeoutOf(volumes);
-  const waitOptions: WaitOptions = stopAt === undefined ? { snapshots } : { snapshots, queued, stopAt };
+  const waitOptions = { ...options, snapshots: snapshotTimeoutOf(volumes) };
   return untilEnded({ cluster: source, type, namespace, name }, waitOptions, deps, signal);
 }
 
-interface FollowOptions {
-  readonly source: Cluster;
-  readonly volumes: DRScenarioSpec['replication']['volumes'];
-  readonly stopAt?: (stage: Stage) => boolean;
-  /** How long it may stay in Velero's queue. Default: an hour. */
-  readonly queued?: Millis;
-}
+const MAX_LISTED_OBJECTS = 20;
 
 /**
- * Copies the Backup object to the recovery cluster, because Velero's own sync takes up to two minutes.
- * A failure is only logged, because a missing copy only delays users of the `velero` CLI.
+ * Checks that every object of a recovery point is in Velero's archive. Velero marks a backup PartiallyFailed for an
+ * error on any object, so the phase is ignored and each selected object is checked.
+ * Returns a message for each object that is missing from the backup, although it existed before and still exists.
+ * @param archived refKeys of everything in the archive
+ * @param results the content of `<backup>-results.gz`
+ * @throws KubeError
  */
-async function copyBackupObject(
-  backup: KubeObject,
-  recovery: Cluster,
-  { log }: { readonly log: Log },
+async function missingObjects(
+  archived: ReadonlySet<string>,
+  { requested, live, source }: Run,
+  results: unknown,
   signal: AbortSignal,
-): Promise<void> {
-  try {
-    await createIfAbsent(copyOf(backup), recovery, signal);
-  } catch (error) {
-    if (!(error instanceof KubeError) || signal.aborted) throw error;
-    log.warn(
-      { cluster: recovery.name, backup: backup.metadata.name, problem: error.message },
-      'failed to copy the Backup object; Velero will sync it to this cluster automatically',
-    );
-  }
+): Promise<readonly string[]> {
+  const kinds = new Set([...archived].map(kindOf));
+  const { errors } = readResults(results);
+  const missing = [...live.included]
+    .filter(([key]) => !archived.has(key))
+    .map(([key, { type, object }]) => {
+      const { namespace, name } = object.metadata;
+      return {
+        key,
+        type,
+        object,
+        reasons: messagesAbout(errors, { resource: qualifiedResource(type), namespace, name }),
+      };
+    });
+  // An adopted backup predates the scan of the source, so only objects with a Velero error are known to be missing.
+  const suspects = requested.isAdopted ? missing.filter(({ reasons }) => reasons.length > 0) : missing;
+  const messages = await inParallel(
+    suspects.slice(0, MAX_LISTED_OBJECTS),
+    MAX_PARALLEL_REQUESTS,
+    async ({ key, type, object, reasons }) =>
+      isPresent(await source.get(type, refOf(object), signal))
+        ? [`${key} is not in Velero backup ${requested.name}: ${explain(reasons, kinds.has(kindOf(key)))}`]
+        : [],
+  );
+  return messages.flat();
+}
+
+const kindOf = (key: string): string => key.slice(0, key.indexOf('/'));
+
+function explain(errors: readonly string[], hasKind: boolean): string {
+  if (errors.length > 0) return [...new Set(errors)].join('; ');
+  return hasKind
+    ? 'Velero gives no reason; is it labelled velero.io/exclude-from-backup?'
+    : 'no object of its kind is in the backup; Velero discovers new kinds within five minutes, or when its server restarts';
 }

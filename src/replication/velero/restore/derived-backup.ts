@@ -3,24 +3,30 @@
  * namespace, which cannot express a unit. The objects are prepared as for a native restore, so they carry Antipode's
  * ownership labels from the moment they are created.
  */
-
 import { gzipSync } from 'node:zlib';
-import { fieldsAt } from '../../../api/fields.ts';
+import { fieldsAt, textAt } from '../../../api/fields.ts';
 import { groupOf, type KubeObject } from '../../../api/object.ts';
+import { isRestoredByVelero } from '../../../domain/data/volumes/methods.ts';
+import type { PointManifest } from '../../../domain/objects/point-format/point.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { assertMayCreate } from '../../../system/kube/confined-cluster.ts';
 import type { Store } from '../../../system/store/store.ts';
 import type { OpenPoint } from '../../engine.ts';
-import { type ArchivedObject, writeArchive } from '../../points/archive.ts';
-import { archiveKey, backupFolder, backupKey, extraKey, ownershipMarkerKey } from '../../points/layout.ts';
+import { type ArchivedObject, readArchive, writeArchive } from '../../points/archive.ts';
+import {
+  archiveKey,
+  backupFolder,
+  backupKey,
+  extraKey,
+  logKey,
+  ownershipMarkerKey,
+} from '../../points/layout.ts';
 import { ownershipMarkerBody } from '../../points/ownership-marker.ts';
 import { jsonFile, parseJson } from '../../points/record-file.ts';
-import { withDesiredDigest } from '../../restore/as-desired.ts';
-import { prepare } from '../../restore/prepare.ts';
+import { prepare, withDesiredDigest } from '../../restore/prepare.ts';
 import type { ScenarioIdentity } from '../../scenario.ts';
-import { typeOf } from '../backup/archive-reader.ts';
+import { typeOf } from '../backup/assemble.ts';
 import { API_VERSION, ownerLabels, type VeleroSettings } from '../settings.ts';
-import { archivedNamespace, movedDataOf, withUpload } from './pvc-uploads.ts';
 
 export interface Derivation {
   readonly name: string;
@@ -54,8 +60,9 @@ export async function derive(
   const { archived, namespaceMapping } = await selectObjects(derivation, store, signal);
   await store.put(archiveKey(name), await writeArchive(archived), signal);
   await copyRecords(point.manifest.name, name, store, signal);
-  const original = await recordOf(point.manifest.name, store, signal);
-  const record = derivedRecord(derivation, original);
+  // If the original is unreadable, only its volume settings are lost. The rest of the Backup object is built here.
+  const original = await store.get(backupKey(point.manifest.name), signal);
+  const record = derivedRecord(derivation, original && parseJson(original));
   await store.put(backupKey(name), jsonFile(record), signal);
   return { record, namespaceMapping };
 }
@@ -104,17 +111,7 @@ async function copyRecords(from: string, to: string, store: Store, signal: Abort
     if (!file.endsWith('.json.gz') || file === 'resource-list.json.gz') continue;
     await store.copy(key, extraKey(to, file), signal);
   }
-  await store.put(
-    extraKey(to, 'logs.gz'),
-    gzipSync(`part of ${from}, made by Antipode for one restore\n`),
-    signal,
-  );
-}
-
-async function recordOf(name: string, store: Store, signal: AbortSignal): Promise<unknown> {
-  const body = await store.get(backupKey(name), signal);
-  // If it is unreadable, only its volume settings are lost. The rest of the Backup object is built here.
-  return body && parseJson(body);
+  await store.put(logKey(to), gzipSync(`part of ${from}, made by Antipode for one restore\n`), signal);
 }
 
 /** The phase must be Completed, because Velero would process a Backup in any other phase. */
@@ -135,4 +132,81 @@ function derivedRecord({ name, scenario, settings, keys }: Derivation, original:
       progress: { totalItems: keys.length, itemsBackedUp: keys.length },
     },
   };
+}
+
+// Finds the PVCs that Velero restores with their data, and the DataUpload that an annotation links to each of them.
+// The native engine creates all other PVCs and then checks which volume they are bound to.
+
+const UPLOAD_NAME = 'velero.io/data-upload-name';
+
+const isPvc = ({ apiVersion, kind }: KubeObject): boolean =>
+  kind === 'PersistentVolumeClaim' && groupOf(apiVersion) === '';
+
+/**
+ * Returns the keys of the PVCs that Velero must not create, because they would bind to any available volume.
+ * @param manifest after the transforms for the recovery region
+ */
+export function pvcsWithoutDataMover({ volumes = [] }: Pick<PointManifest, 'volumes'>): ReadonlySet<string> {
+  return new Set(volumes.flatMap((volume) => (isRestoredByVelero(volume) ? [] : [volume.claim])));
+}
+
+/** Keeps the PVC's UID and upload annotation, which Velero uses to find the upload and to name its operation. */
+export function withUpload(captured: KubeObject, prepared: KubeObject): KubeObject {
+  const upload = uploadName(captured);
+  const { uid } = captured.metadata;
+  if (upload === undefined || uid === undefined) return prepared;
+  const annotations = { ...prepared.metadata.annotations, [UPLOAD_NAME]: upload };
+  return { ...prepared, metadata: { ...prepared.metadata, uid, annotations } };
+}
+
+function uploadName(object: KubeObject): string | undefined {
+  return isPvc(object) ? object.metadata.annotations?.[UPLOAD_NAME] : undefined;
+}
+
+export interface MovedData {
+  readonly uploads: readonly KubeObject[];
+  /**
+   * Maps namespaces that a transform renamed to their names in the source. A data mover stores and finds data only
+   * under the source namespace.
+   */
+  readonly sources: ReadonlyMap<string, string>;
+}
+
+/**
+ * Returns the DataUploads of the PVCs among `objects`.
+ * @param objects after the transforms for the recovery region
+ * @param point name of the point whose archive holds the uploads
+ * @throws StoreError, PointDamagedError
+ */
+export async function movedDataOf(
+  objects: readonly KubeObject[],
+  point: string,
+  store: Store,
+  signal: AbortSignal,
+): Promise<MovedData> {
+  const pvcs = objects.filter((object) => uploadName(object) !== undefined);
+  const archive = pvcs.length === 0 ? undefined : await store.get(archiveKey(point), signal);
+  if (archive === undefined) return { uploads: [], sources: new Map() };
+  const all = [...(await readArchive(archive)).values()].filter(({ kind }) => kind === 'DataUpload');
+  const sources = new Map<string, string>();
+  const uploads = pvcs.flatMap((pvc) => {
+    const upload = all.find(({ metadata }) => uploadName(pvc)?.endsWith(`/${metadata.name}`));
+    const { namespace } = pvc.metadata;
+    const source = textAt(upload, 'spec', 'sourceNamespace');
+    if (namespace !== undefined && source !== undefined && source !== namespace)
+      sources.set(namespace, source);
+    return upload === undefined ? [] : [upload];
+  });
+  return { uploads, sources };
+}
+
+/**
+ * Returns an object's namespace in the temporary backup. The Restore's namespaceMapping maps it back.
+ * @param namespace the object's namespace in the target
+ */
+export function archivedNamespace({ sources }: MovedData, namespace: string): string {
+  const source = sources.get(namespace);
+  if (source !== undefined) return source;
+  // Another namespace had this name in the source. Without a placeholder, its mapping would apply to this object too.
+  return [...sources.values()].includes(namespace) ? `${namespace}-itself` : namespace;
 }

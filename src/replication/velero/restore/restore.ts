@@ -18,14 +18,15 @@ import type { Engine, OpenPoint } from '../../engine.ts';
 import { choicesOf } from '../../objects/choices.ts';
 import { isDefault } from '../../restore/default-class.ts';
 import type { ScenarioIdentity } from '../../scenario.ts';
-import { VeleroProblem } from '../problem.ts';
+import { VeleroProblem } from '../location.ts';
 import type { ResultMessage } from '../results/results.ts';
-import { pvcsWithoutDataMover } from './pvc-uploads.ts';
-import { runWave, type WaveContext, type WaveDeps, type WaveResult } from './run-wave.ts';
-import { selectNodesFor } from './unconsumed-pvcs.ts';
+import type { VeleroDeps } from '../settings.ts';
+import { selectNodesFor } from './data-mover-pvcs.ts';
+import { pvcsWithoutDataMover } from './derived-backup.ts';
+import { runWave, type WaveContext, type WaveResult } from './run-wave.ts';
 import { createWaves, type Waves } from './waves.ts';
 
-export interface RestoreDeps extends WaveDeps {
+export interface RestoreDeps extends VeleroDeps {
   readonly native: Pick<Engine, 'restore'>;
   /** Keyed by point and target. Concurrent restores of the same point share one Restore. */
   readonly waves: Map<string, Waves<WaveContext, WaveResult>>;

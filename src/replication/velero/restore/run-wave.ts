@@ -2,44 +2,43 @@
  * Runs one wave: a Velero Restore of the selected objects of a point that are missing from the target. Returns
  * Velero's result for each object.
  */
-import { groupOf, isPresent, type KubeObject } from '../../../api/object.ts';
-import { type Clock, millis, minutes, toRfc3339 } from '../../../domain/base/time.ts';
+import { groupOf, isPresent, type KubeObject, parseRefKey } from '../../../api/object.ts';
+import { millis, minutes, toRfc3339 } from '../../../domain/base/time.ts';
 import { awaitsDataMover } from '../../../domain/data/volumes/pvc-data-state.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
-import { createIfAbsent } from '../../../system/kube/create-if-absent.ts';
+import { createIfAbsent, MAX_PARALLEL_REQUESTS } from '../../../system/kube/requests.ts';
+import { NAMESPACES } from '../../../system/kube/resource-types.ts';
+import { orError } from '../../../system/runtime/deadline.ts';
 import type { Log } from '../../../system/runtime/log.ts';
 import { inParallel } from '../../../system/runtime/parallel.ts';
 import { type Store, StoreError } from '../../../system/store/store.ts';
 import type { OpenPoint } from '../../engine.ts';
 import type { ScenarioIdentity } from '../../scenario.ts';
 import { removeOldWaves, removeWave } from '../clean.ts';
-import { describeTransfers } from '../data-transfers.ts';
 import { checkLocation, veleroType } from '../location.ts';
-import type { ResultMessage } from '../results/results.ts';
+import {
+  type RestoredAs,
+  type ResultMessage,
+  readPacked,
+  readRestored,
+  readResults,
+} from '../results/results.ts';
+import { withLog } from '../results/velero-log.ts';
 import {
   API_VERSION,
   GROUP,
   ownerLabels,
   pointOfWave,
+  restoreFile,
   selectorFor,
+  type VeleroDeps,
   type VeleroSettings,
   waveName,
 } from '../settings.ts';
-import { describeStage, ITEM_OPERATION_HOURS, isEnd, type Stage } from '../stage.ts';
-import { type Followed, untilEnded } from '../until-ended.ts';
+import { describeStage, type End, ITEM_OPERATION_HOURS, isEnd, type Stage } from '../stage.ts';
+import { describeTransfers, type Followed, untilEnded } from '../until-ended.ts';
 import { dataMoverPvcs, unpopulatedPvcs } from './data-mover-pvcs.ts';
-import { type Derived, derive } from './derived-backup.ts';
-import { pvcsWithoutDataMover } from './pvc-uploads.ts';
-import { readRestoreOutcome } from './restore-outcome.ts';
-
-export interface WaveDeps {
-  readonly store: Store;
-  readonly clock: Clock;
-  readonly log: Log;
-  readonly settings: VeleroSettings;
-  /** The restores that this process is waiting for. They must not be cleaned up as leftovers. */
-  readonly busy: Set<string>;
-}
+import { type Derived, derive, pvcsWithoutDataMover } from './derived-backup.ts';
 
 export interface WaveContext {
   readonly point: OpenPoint;
@@ -65,7 +64,7 @@ const MAX_WAIT_PER_CALL = millis(15_000);
 export async function runWave(
   keys: readonly string[],
   wave: WaveContext,
-  deps: WaveDeps,
+  deps: VeleroDeps,
   signal: AbortSignal,
 ): Promise<WaveResult> {
   const { point, scenario, target } = wave;
@@ -103,19 +102,16 @@ export async function runWave(
  */
 async function cleanUp(
   { scenario, target }: WaveContext,
-  deps: WaveDeps,
+  deps: VeleroDeps,
   signal: AbortSignal,
 ): Promise<void> {
   if ((await target.typeFor({ group: GROUP, kind: 'Restore' }, signal)) === undefined) return;
-  try {
-    await removeOldWaves(scenario, target, deps.busy, deps, signal);
-  } catch (error) {
-    if (!(error instanceof StoreError)) throw error;
+  const error = await orError(removeOldWaves(scenario, target, deps, signal), StoreError);
+  if (error !== undefined)
     deps.log.warn(
       { cluster: target.name, problem: error.message },
       'failed to clean up after restores, will retry later',
     );
-  }
 }
 
 /**
@@ -125,7 +121,7 @@ async function cleanUp(
 async function awaitEarlierWaves(
   keys: readonly string[],
   wave: WaveContext,
-  deps: WaveDeps,
+  deps: VeleroDeps,
   signal: AbortSignal,
 ): Promise<WaveResult> {
   const { scenario, target } = wave;
@@ -154,19 +150,15 @@ async function awaitWave(
   name: string,
   keys: readonly string[],
   { point, target }: WaveContext,
-  deps: WaveDeps,
+  deps: VeleroDeps,
   signal: AbortSignal,
 ): Promise<WaveResult> {
   const type = await veleroType(target, 'Restore', signal);
   const followed = { cluster: target, type, namespace: deps.settings.namespace, name };
   deps.busy.add(name);
   try {
-    const { stage } = await untilEnded(
-      followed,
-      { snapshots: minutes(5), maxWait: MAX_WAIT_PER_CALL },
-      deps,
-      signal,
-    );
+    const options = { snapshots: minutes(5), maxWait: MAX_WAIT_PER_CALL };
+    const { stage } = await untilEnded(followed, options, deps, signal);
     if (!isEnd(stage)) return { kind: 'unfinished', message: await describeWait(followed, stage, signal) };
     const { failed, warnings } = await readRestoreOutcome(name, keys, stage, deps, signal);
     await removeWave(name, target, deps, signal);
@@ -185,7 +177,7 @@ async function describeWait({ cluster, namespace, name }: Followed, stage: Stage
     return `Velero in ${cluster.name} has not started restore ${name} yet: it runs one restore at a time; check that the Velero server is running`;
   const moves =
     stage.kind === 'running' && stage.part === 'volumes'
-      ? await describeTransfers({ kind: 'Restore', namespace, name }, cluster, signal)
+      ? await describeTransfers({ kind: 'Restore', namespace, name }, 'all', cluster, signal)
       : undefined;
   const progress = [describeStage(stage), ...(moves === undefined ? [] : [moves])].join('; ');
   return `Velero in ${cluster.name} is restoring: ${progress} (restore ${name})`;
@@ -213,8 +205,6 @@ function restoreRequest(
   };
 }
 
-const MAX_CONCURRENT_REQUESTS = 8;
-
 /** Returns the sorted keys of the objects to create. Antipode updates existing ones itself. @throws KubeError */
 async function absentOf(
   keys: readonly string[],
@@ -224,7 +214,7 @@ async function absentOf(
 ): Promise<readonly string[]> {
   const nativePvcs = pvcsWithoutDataMover(point.manifest);
   const veleroKeys = keys.filter((key) => !nativePvcs.has(key));
-  const absent = await inParallel(veleroKeys, MAX_CONCURRENT_REQUESTS, async (key) => {
+  const absent = await inParallel(veleroKeys, MAX_PARALLEL_REQUESTS, async (key) => {
     const object = point.object(key);
     return object !== undefined && (await isAbsent(object, target, signal)) ? [key] : [];
   });
@@ -237,10 +227,70 @@ async function isAbsent(object: KubeObject, target: Cluster, signal: AbortSignal
   const group = groupOf(object.apiVersion);
   const type = await target.typeFor({ group, kind: object.kind }, signal);
   if (type === undefined) return false;
-  if (namespace !== undefined) {
-    const namespaces = await target.typeFor({ apiVersion: 'v1', kind: 'Namespace' }, signal);
-    const namespaceObject = namespaces && (await target.get(namespaces, { name: namespace }, signal));
-    if (!isPresent(namespaceObject)) return false;
-  }
+  if (namespace !== undefined && !isPresent(await target.get(NAMESPACES, { name: namespace }, signal)))
+    return false;
   return (await target.get(type, object.metadata, signal)) === undefined;
+}
+
+export interface RestoreOutcome {
+  /** The error for each object that Velero could not restore, by refKey. */
+  readonly failed: ReadonlyMap<string, string>;
+  /** Velero's warnings, and its errors that name no object. */
+  readonly warnings: readonly ResultMessage[];
+}
+
+/** This warning is ignored, because Antipode applies the point's state to existing objects afterwards. */
+const ALREADY_EXISTS = /already exists/;
+
+/**
+ * Reads Velero's results for the objects of a finished Restore.
+ * @param keys the objects that the Restore should have created. @throws StoreError
+ */
+export async function readRestoreOutcome(
+  restore: string,
+  keys: readonly string[],
+  stage: End,
+  { store, log }: { readonly store: Store; readonly log: Log },
+  signal: AbortSignal,
+): Promise<RestoreOutcome> {
+  const explained = (reason: string) => withLog(reason, restoreFile(restore, 'logs.gz'), store, signal);
+  if (stage.kind === 'failed') {
+    const reason = await explained(stage.reason);
+    const failed = new Map(keys.map((key) => [key, `Velero restore ${restore} failed: ${reason}`]));
+    return { failed, warnings: [] };
+  }
+  const [results, list] = await Promise.all(
+    ['results.gz', 'resource-list.json.gz'].map((file) =>
+      readPacked(store, restoreFile(restore, file), signal),
+    ),
+  );
+  const { errors, warnings } = readResults(results);
+  const restored = readRestored(list);
+  const failed = new Map<string, string>();
+  for (const key of keys) {
+    const messages = failureOf(key, restored.get(key), errors);
+    if (messages === undefined) continue;
+    const text = messages.length === 0 ? await explained('no reason given') : messages.join('; ');
+    failed.set(key, `Velero could not restore it: ${text}`);
+  }
+  const others = [...errors.filter(({ name }) => name === undefined), ...warnings];
+  const reported = others.filter(({ text }) => !ALREADY_EXISTS.test(text));
+  for (const { text } of reported) log.warn({ restore, text }, 'Velero restore warning');
+  return { failed, warnings: reported };
+}
+
+/**
+ * Returns the errors for an object: undefined if it was restored or is not mentioned, and an empty list if it failed
+ * without a message. Errors are matched by namespace and name, because only a cluster can map their plural to a kind.
+ */
+function failureOf(
+  key: string,
+  action: RestoredAs | undefined,
+  errors: readonly ResultMessage[],
+): readonly string[] | undefined {
+  if (action === 'created' || action === 'updated') return undefined;
+  const ref = parseRefKey(key);
+  const messages = errors.filter((error) => error.name === ref?.name && error.namespace === ref?.namespace);
+  if (messages.length > 0) return [...new Set(messages.map(({ text }) => text))];
+  return action === 'failed' ? [] : undefined;
 }

@@ -5,7 +5,9 @@
 import { gunzipSync } from 'node:zlib';
 import { at, type Fields, fieldsAt, isFields, textsAt } from '../../../api/fields.ts';
 import { groupOf, type ObjectRef, refKey } from '../../../api/object.ts';
-import { redact } from './redact.ts';
+import type { Store } from '../../../system/store/store.ts';
+import { extraKey } from '../../points/layout.ts';
+import { redact } from './velero-log.ts';
 
 /** One error or warning. */
 export interface ResultMessage {
@@ -39,8 +41,7 @@ export function readResults(results: unknown): Results {
 function parseMessages(part: unknown): readonly ResultMessage[] {
   const byNamespace: Fields = fieldsAt(part, 'namespaces') ?? {};
   return [
-    ...textsAt(part, 'velero').map((text) => parseMessage(text, undefined)),
-    ...textsAt(part, 'cluster').map((text) => parseMessage(text, undefined)),
+    ...[...textsAt(part, 'velero'), ...textsAt(part, 'cluster')].map((text) => parseMessage(text, undefined)),
     ...Object.keys(byNamespace).flatMap((namespace) =>
       textsAt(byNamespace, namespace).map((text) => parseMessage(text, namespace)),
     ),
@@ -67,7 +68,7 @@ function parseMessage(text: string, namespace: string | undefined): ResultMessag
       resource: line['resource'] ?? item?.['resource'],
       namespace: namespace ?? itemNamespace,
       name: line['name'] ?? item?.['name'],
-      text: sentence(line['message'], line['error']),
+      text: redact([line['message'], line['error']].filter(Boolean).join(': '), MAX_MESSAGE_LENGTH),
     };
   }
   const id = RESOURCE_ID.exec(text)?.groups;
@@ -77,13 +78,6 @@ function parseMessage(text: string, namespace: string | undefined): ResultMessag
     name: id?.['second'] ?? id?.['first'],
     text: redact(text, MAX_MESSAGE_LENGTH),
   };
-}
-
-function sentence(message: string | undefined, error: string | undefined): string {
-  return redact(
-    [message, error].filter((part) => part !== undefined && part !== '').join(': '),
-    MAX_MESSAGE_LENGTH,
-  );
 }
 
 const MAX_MESSAGE_LENGTH = 400;
@@ -127,4 +121,20 @@ export function messagesAbout(
     .filter((message) => message.name === name && message.namespace === namespace)
     .filter((message) => message.resource === undefined || message.resource === resource)
     .map(({ text }) => text);
+}
+
+// Reads the files that Velero stores next to the archive of a backup.
+
+/** Returns the parsed content of an optional gzipped JSON file, or undefined if it is missing. @throws StoreError */
+export const readBackupFile = (store: Store, name: string, file: string, signal: AbortSignal) =>
+  readPacked(store, extraKey(name, file), signal);
+
+/** Like {@link readBackupFile}, for any key. @throws StoreError */
+export async function readPacked(
+  store: Pick<Store, 'get'>,
+  key: string,
+  signal: AbortSignal,
+): Promise<unknown> {
+  const packed = await store.get(key, signal);
+  return packed && unpackJson(packed);
 }

@@ -5,8 +5,9 @@
 import { StringDecoder } from 'node:string_decoder';
 import { createGunzip } from 'node:zlib';
 import { parseJson, textAt } from '../../../api/fields.ts';
+import { truncate } from '../../../api/truncate.ts';
+import { orError } from '../../../system/runtime/deadline.ts';
 import { type Store, StoreError } from '../../../system/store/store.ts';
-import { redact } from './redact.ts';
 
 /** How many of the last distinct errors are reported. */
 const MAX_ERRORS = 3;
@@ -41,15 +42,11 @@ export async function describeLogErrors(
   store: Store,
   signal: AbortSignal,
 ): Promise<string | undefined> {
-  try {
-    const packed = await store.get(key, signal);
-    const errors = packed === undefined ? [] : await lastErrors(packed);
-    const more = errors.filter((error) => !reported.includes(withoutPlugin(error).replace(/…$/, '')));
-    return more.length === 0 ? undefined : `last errors in its log: ${more.join('; ')}`;
-  } catch (error) {
-    if (!(error instanceof StoreError) || signal.aborted) throw error;
-    return `its log cannot be read: ${error.message}`;
-  }
+  const packed = await orError(store.get(key, signal), StoreError, signal);
+  if (packed instanceof StoreError) return `its log cannot be read: ${packed.message}`;
+  const errors = packed === undefined ? [] : await lastErrors(packed);
+  const more = errors.filter((error) => !reported.includes(withoutPlugin(error).replace(/…$/, '')));
+  return more.length === 0 ? undefined : `last errors in its log: ${more.join('; ')}`;
 }
 
 /** The log appends the plugin name to the errors of asynchronous operations, so it is removed for comparison. */
@@ -95,9 +92,7 @@ function errorIn(line: string): string | undefined {
   const fields = line.startsWith('{') ? jsonFields(line) : textFields(line);
   const level = fields('level');
   if (level !== 'error' && level !== 'fatal' && level !== 'panic') return undefined;
-  const parts = [fields('msg'), fields('error') ?? fields('error.message')].filter(
-    (part) => part !== undefined && part !== '',
-  );
+  const parts = [fields('msg'), fields('error') ?? fields('error.message')].filter(Boolean);
   return parts.length === 0 ? undefined : redact(parts.join(': '), MAX_ERROR_LENGTH);
 }
 
@@ -125,3 +120,22 @@ const unquoted = (text: string): string =>
     .slice(1, -1)
     .replaceAll(/\\[nt]/g, ' ')
     .replaceAll(/\\(.)/g, '$1');
+
+/** An object as printed by Go or JSON. It matches to the end, because the rest may belong to the object. */
+const OBJECT = /(?:map\[|\{).*$/s;
+/** The query of a URL, which may contain the signature of a presigned URL. */
+const QUERY = /(https?:\/\/[^\s"?]+)\?[^\s"]*/g;
+/** Matches keys, tokens and encoded data, but not object names. */
+const ENCODED = /(?=[\w+/]*[A-Z])(?=[\w+/]*\d)[\w+/=]{40,}|[0-9a-f]{40,}/g;
+
+/**
+ * Truncates Velero's messages and removes anything that may be object content. Velero's logs and results are readable
+ * only with access to the bucket, while Antipode's messages have a much wider audience.
+ * @param maxLength the maximum length of the result
+ */
+export function redact(text: string, maxLength: number): string {
+  return truncate(
+    text.replaceAll(QUERY, '$1').replace(OBJECT, '…').replaceAll(ENCODED, '…').trim(),
+    maxLength,
+  );
+}

@@ -2,22 +2,25 @@
  * Reads from both regions the facts needed to choose a replication method: the volume behind each PVC, the
  * available snapshot classes and drivers, and what Antipode is permitted to create.
  */
-
-import { arrayAt, fieldsAt, textAt } from '../../../api/fields.ts';
+import { arrayAt, at, fieldsAt, textAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { millis, parseDuration } from '../../../domain/base/time.ts';
 import { isCopiedAsBlocks, isRawBlock } from '../../../domain/data/mover/block-copy.ts';
-import type { UnusedPeriod } from '../../../domain/data/mover/unused-volume.ts';
+import { snapshotKey } from '../../../domain/data/mover/repository.ts';
+import { notEnabledIn } from '../../../domain/data/mover/settings.ts';
+import { reusedCopy, type UnusedPeriod } from '../../../domain/data/mover/unused-volume.ts';
 import {
   type DriverProperties,
   driverOf,
   driverProperties,
   isSnapshotView,
+  withDriverConsistency,
 } from '../../../domain/data/volumes/drivers.ts';
+import { isProvisioned } from '../../../domain/data/volumes/folders.ts';
 import { methodNameOf } from '../../../domain/data/volumes/methods.ts';
 import { areQuiesced, podsUsingPvc } from '../../../domain/data/volumes/pvc-users.ts';
-import { isShared, storageOf } from '../../../domain/data/volumes/storage.ts';
+import { isShared, sharedReason, storageOf } from '../../../domain/data/volumes/storage.ts';
 import {
   type DriverFacts,
   dataMoverProblem,
@@ -26,33 +29,32 @@ import {
   type ReplicationCapabilities,
   type SnapshotReadability,
 } from '../../../domain/data/volumes/strategy.ts';
-import { isBoundTo } from '../../../domain/data/volumes/volume-binding.ts';
+import { isBoundTo, NO_PROVISIONER } from '../../../domain/data/volumes/volume-binding.ts';
 import type { PointVolume, SourceVolume } from '../../../domain/objects/point-format/point.ts';
+import { storageClassOf } from '../../../domain/objects/storage-class.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import type { Key } from '../../../system/kube/controller/reconciler.ts';
-import { getOne, listOf, typeOf } from '../../../system/kube/requests.ts';
+import { getOne, listIn, listOf, MAX_PARALLEL_REQUESTS, typeOf } from '../../../system/kube/requests.ts';
 import { PERSISTENT_VOLUMES, PODS } from '../../../system/kube/resource-types.ts';
 import { inParallel } from '../../../system/runtime/parallel.ts';
 import type { Regions } from '../../engine.ts';
+import { omit } from '../../objects/editing.ts';
+import { isIntact, readHealth } from '../../points/repositories.ts';
 import {
+  DRY_RUN_NAME,
   hasVolume,
+  mayCreate,
   type PointOwner,
+  recordedRepository,
   SNAPSHOT,
   SNAPSHOT_API,
   SNAPSHOT_CLASS,
   volumeNameOf,
 } from '../kinds.ts';
-import { recordedRepository } from '../labels.ts';
-import type { MoverDeps } from '../mover/access.ts';
+import { type MoverDeps, moverAccess, settingsIn } from '../mover/access.ts';
 import { volSyncProblem } from '../volsync/kinds.ts';
-import { moverBlockerFor, moverProblem } from './mover-facts.ts';
-import { DRY_RUN_NAME, mayCreate } from './permission-check.ts';
 import { pvcInRecovery, readRecoveryStorage, recoveryClass } from './recovery-storage.ts';
-import { intactReusedCopy } from './reused-copy.ts';
 import { snapshotClassFor } from './snapshot-class.ts';
-import { sourceVolumeOf } from './source-volume.ts';
-
-const CONCURRENCY = 8;
 
 /** One PVC in the source region, with what was found out about it. */
 export interface SurveyedPvc {
@@ -95,7 +97,7 @@ export interface FactsRequest {
   /** Without it, every volume is read. */
   readonly podWatch?: { unusedPeriod(pvc: Key): UnusedPeriod | undefined } | undefined;
   readonly creator: Pick<PointOwner, 'owner'>;
-  readonly mover?: MoverDeps | undefined;
+  readonly mover: MoverDeps;
 }
 
 /** @throws KubeError if the source cannot be read or the recovery region rejects a read; StoreError */
@@ -103,7 +105,7 @@ export async function volumeFacts(request: FactsRequest, signal: AbortSignal): P
   const { claims, spec, regions, copiedBefore, previous = [] } = request;
   const { source } = regions;
   const [volumes, snapshotClasses, { recovery, there: recoveryStorage }, problem] = await Promise.all([
-    inParallel(claims, CONCURRENCY, (claim) => boundVolumeOf(claim, source, signal)),
+    inParallel(claims, MAX_PARALLEL_REQUESTS, (claim) => boundVolumeOf(claim, source, signal)),
     listOf(source, SNAPSHOT_CLASS, {}, signal),
     readRecoveryStorage(regions.recovery, signal),
     snapshotProblem(claims, source, signal),
@@ -116,7 +118,11 @@ export async function volumeFacts(request: FactsRequest, signal: AbortSignal): P
     VeleroDataMover: dataMoverProblem(spec.replication.engine),
   };
   const { hooks, transforms } = spec.replication;
-  const pods = await podsByNamespace(claims, source, signal);
+  const namespaces = [...new Set(claims.map(({ metadata }) => metadata.namespace ?? ''))];
+  const pods = Map.groupBy(
+    await listIn(source, PODS, { namespaces }, signal),
+    ({ metadata }) => metadata.namespace,
+  );
   const methods = new Map(previous.map((volume) => [volume.claim, methodNameOf(volume)]));
   const surveyed = claims.map((claim, index): SurveyedPvc => {
     const { volume = { kind: 'none' as const }, object } = volumes[index] ?? {};
@@ -158,7 +164,7 @@ export async function volumeFacts(request: FactsRequest, signal: AbortSignal): P
   });
   const requestedClass = spec.replication.volumes.snapshotClass;
   return {
-    claims: await inParallel(surveyed, CONCURRENCY, (pvc) => withReusedCopy(pvc, request, signal)),
+    claims: await inParallel(surveyed, MAX_PARALLEL_REQUESTS, (pvc) => withReusedCopy(pvc, request, signal)),
     recovery,
     abilities: (handles) => ({
       source: source.name,
@@ -176,31 +182,26 @@ export async function volumeFacts(request: FactsRequest, signal: AbortSignal): P
   };
 }
 
+/** Finds the copy that a PVC keeps because no Pod has used it. @throws StoreError */
 async function withReusedCopy(
   pvc: SurveyedPvc,
   { spec, mover, podWatch, previous, previousPoint: point }: FactsRequest,
   signal: AbortSignal,
 ): Promise<SurveyedPvc> {
   const { claim, source, users, facts } = pvc;
-  if (users.length > 0 || source === undefined || point === undefined || mover === undefined) return pvc;
+  if (users.length > 0 || source === undefined || point === undefined) return pvc;
   const period = podWatch?.unusedPeriod(claim.metadata);
   const last = previous?.find((volume) => volume.claim === facts.claim);
   const rpo = parseDuration(spec.objectives.rpo) ?? millis(0);
-  const reused =
-    period && last && (await intactReusedCopy({ claim, source, period, last, point }, rpo, mover, signal));
-  return reused === undefined ? pvc : { ...pvc, reused, facts: { ...facts, isUnused: true } };
-}
-
-/** Lists the Pods in the PVCs' namespaces, keyed by namespace. */
-async function podsByNamespace(
-  claims: readonly KubeObject[],
-  source: Cluster,
-  signal: AbortSignal,
-): Promise<ReadonlyMap<string | undefined, readonly KubeObject[]>> {
-  const namespaces = [...new Set(claims.map(({ metadata }) => metadata.namespace ?? ''))];
-  const list = async (namespace: string) =>
-    [namespace, await listOf(source, PODS, { namespace }, signal)] as const;
-  return new Map(await inParallel(namespaces, CONCURRENCY, list));
+  const reused = period && last && reusedCopy({ claim, source, period, last, point }, rpo, mover.clock.now());
+  if (reused?.restic === undefined) return pvc;
+  const { repository, snapshot } = reused.restic;
+  const [{ damage }, hasSnapshot] = await Promise.all([
+    readHealth(mover.store, repository, signal),
+    isIntact(mover.store, snapshotKey(repository, snapshot), signal),
+  ]);
+  // Reading the volume also repairs a damaged copy.
+  return damage === undefined && hasSnapshot ? { ...pvc, reused, facts: { ...facts, isUnused: true } } : pvc;
 }
 
 interface BoundVolume {
@@ -243,4 +244,73 @@ async function snapshotProblem(
   };
   if (await mayCreate(probe, source, signal)) return undefined;
   return `Antipode's user may not create VolumeSnapshots in ${source.name}: upgrade the chart there`;
+}
+
+// Checks whether the mover can copy a PVC.
+
+/** @returns why it cannot be used at all, with the fix. @throws KubeError, StoreError */
+async function moverProblem(
+  mover: MoverDeps,
+  { replication }: DRScenarioSpec,
+  { source, recovery }: Regions,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  if (replication.engine !== 'native') return 'it needs spec.replication.engine: native';
+  const access = await moverAccess(mover, source, replication.volumes, signal);
+  if (typeof access === 'string') return access;
+  return recovery === undefined || (await settingsIn(recovery, signal)) !== undefined
+    ? undefined
+    : notEnabledIn(recovery.name);
+}
+
+/**
+ * @param pvc the PVC after the transforms for the recovery region
+ * @param provisioner the provisioner of its StorageClass there, if known
+ */
+export function moverBlockerFor(
+  pvc: KubeObject,
+  provisioner: string | undefined,
+  recovery: string,
+): string | undefined {
+  const isStatic = storageClassOf(pvc)?.name === '' || at(pvc, 'spec', 'selector') !== undefined;
+  return isStatic || provisioner === NO_PROVISIONER
+    ? `${recovery} would not provision a volume for the PVC, so give it a StorageClass with a provisioner and no selector in spec.replication.transforms`
+    : undefined;
+}
+
+// Records a PVC's PersistentVolume in a recovery point. The recovery region uses the record to recognise a volume on
+// the same storage, and to recreate the PersistentVolume if it can reach that storage.
+
+/** Fields that tie a volume to its PVC and its region's nodes, or that decide what happens when the PVC is deleted. */
+const CLUSTER_LOCAL_FIELDS: readonly string[] = [
+  'claimRef',
+  'nodeAffinity',
+  'persistentVolumeReclaimPolicy',
+  'volumeAttributesClassName',
+];
+
+function sourceVolumeOf(volume: KubeObject): SourceVolume {
+  return {
+    name: volume.metadata.name,
+    ...(isProvisioned(volume) && { provisioned: true as const }),
+    spec: omit(fieldsAt(volume, 'spec') ?? {}, CLUSTER_LOCAL_FIELDS),
+  };
+}
+
+/** Adds the PVC's source volume. An uncopied volume becomes `Shared` if both regions can reach its storage. */
+export function withSource(
+  volume: PointVolume,
+  object: KubeObject | undefined,
+  spec: DRScenarioSpec,
+): PointVolume {
+  if (object === undefined) return volume;
+  const source = sourceVolumeOf(object);
+  const usesSharedStorage = volume.strategy === 'Exclude' && isShared(source, spec.replication.volumes);
+  const reason = sharedReason(source, spec.source.region, spec.recovery.region);
+  return usesSharedStorage
+    ? { ...volume, volume: source, strategy: 'Shared', reason }
+    : withDriverConsistency(
+        { ...volume, volume: source },
+        driverProperties(driverOf(object), spec.replication.volumes),
+      );
 }

@@ -19,14 +19,15 @@ import type { DriverKnowledge } from '../snapshot/driver-knowledge.ts';
 import type { LateContents } from './late-contents.ts';
 import {
   contentNameOf,
+  describeFailed,
   GROUPED,
   removeContent,
   removeLateContents,
   removeObjects,
   SINGLE,
   type SnapshotFamily,
+  tryEach,
 } from './remove-snapshots.ts';
-import { describeFailed, tryEach } from './try-each.ts';
 import { removeVerificationLeftovers } from './verification-leftovers.ts';
 
 const CONCURRENCY = 16;
@@ -135,16 +136,17 @@ export async function pointsInUse(
  * @returns why some snapshots may remain
  */
 export async function removeOrphanedSnapshots(
-  { creator, store, busy, listed, removed: deletedPoints, manifests, log, trials }: SweepDeps,
+  deps: SweepDeps,
   region: Cluster,
   signal: AbortSignal,
 ): Promise<string | undefined> {
+  const { creator, busy, listed, removed: deletedPoints, log, trials } = deps;
   try {
     let inUse: Promise<PointsInUse> | undefined;
     // Usually the region has no object of an unlisted point, and the store is not read.
     const unused = async (point: string): Promise<Data | undefined> => {
       if (listed.has(point) || busy.has(point)) return undefined;
-      inUse ??= pointsInUse({ creator, store, busy, listed, removed: deletedPoints, manifests, log }, signal);
+      inUse ??= pointsInUse(deps, signal);
       const { names, incomplete } = await inUse;
       if (names.has(point) || busy.has(point)) return undefined;
       return { kind: 'Unused', incomplete: incomplete.filter((name) => name > point) };

@@ -7,7 +7,9 @@ import type { KubeObject } from '../../../api/object.ts';
 import { mayDelete, type Permit } from '../../../domain/executions/deletion/may-delete.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { sharedClient } from '../../../system/kube/confined-cluster.ts';
-import { getOne, type KindName, typeOf, unlessCode } from '../../../system/kube/requests.ts';
+import { KubeError } from '../../../system/kube/errors.ts';
+import { getOne, type KindName, patchNamed, removeNamed, unlessCode } from '../../../system/kube/requests.ts';
+import { orError } from '../../../system/runtime/deadline.ts';
 import { inParallel } from '../../../system/runtime/parallel.ts';
 import { CONTENT, GROUP, GROUP_CONTENT, SNAPSHOT } from '../kinds.ts';
 import { membersOf } from '../snapshot/groups.ts';
@@ -82,9 +84,7 @@ export async function removeGroups(
   late: LateContents,
   signal: AbortSignal,
 ): Promise<void> {
-  const found = await inParallel(groups, CONCURRENCY, ({ namespace, name }) =>
-    getOne(source, GROUP, { namespace, name }, signal),
-  );
+  const found = await inParallel(groups, CONCURRENCY, (group) => getOne(source, GROUP, group, signal));
   const existing = found.filter((object) => object !== undefined);
   await removeObjects(existing.map(asScratch), GROUPED, source, late, signal);
 }
@@ -97,8 +97,6 @@ export async function removeObjects(
   late: LateContents,
   signal: AbortSignal,
 ): Promise<void> {
-  const type = await typeOf(source, family.snapshot, signal);
-  if (type === undefined) return;
   await inParallel(snapshots, CONCURRENCY, async ({ subject: object }) => {
     const { namespace = '', name } = object.metadata;
     // Members come first: the group's controller deletes them, but keeps contents that have the Retain policy.
@@ -107,7 +105,7 @@ export async function removeObjects(
       await setPolicyDelete(source, SINGLE, contentNameOf(member, SINGLE), signal);
     const content = contentNameOf(object, family);
     const contentExists = await setPolicyDelete(source, family, content, signal);
-    await source.remove(type, { namespace, name }, signal);
+    await removeNamed(source, family.snapshot, { namespace, name }, signal);
     if (!contentExists && textAt(object, 'status', family.boundTo) === undefined)
       late.note(source.name, content);
   });
@@ -124,12 +122,11 @@ export async function removeContent(
   source: Cluster,
   signal: AbortSignal,
 ): Promise<void> {
-  const type = await typeOf(source, family.content, signal);
   const { name } = content.metadata;
   await setPolicyDelete(source, family, name, signal);
   // A group member is deleted with its group.
-  if (type !== undefined && !(await hasSnapshot(content, family, source, signal)))
-    await source.remove(type, { name }, signal);
+  if (!(await hasSnapshot(content, family, source, signal)))
+    await removeNamed(source, family.content, { name }, signal);
 }
 
 /** Deletes the late contents that have appeared by now. @throws KubeError */
@@ -163,8 +160,32 @@ async function setPolicyDelete(
   name: string,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const type = await typeOf(source, content, signal);
-  if (type === undefined) return false;
-  const patch = source.mergePatch(type, { name }, { spec: { deletionPolicy: 'Delete' } }, signal);
-  return (await unlessCode(patch, 'NotFound', 'gone')) !== 'gone';
+  const patch = patchNamed(source, content, { name }, { spec: { deletionPolicy: 'Delete' } }, signal);
+  return (await unlessCode(patch, 'NotFound', undefined)) !== undefined;
 }
+
+// Runs cleanup steps independently. A missing permission or a webhook may block the deletion of one kind, and the
+// other kinds cost money for as long as they remain.
+
+/**
+ * Runs the steps in order and continues after failures. Stops early if the cluster is unreachable or the signal is
+ * aborted.
+ * @returns the errors
+ */
+export async function tryEach(
+  steps: readonly (() => Promise<void>)[],
+  signal: AbortSignal,
+): Promise<readonly KubeError[]> {
+  const failed: KubeError[] = [];
+  for (const step of steps) {
+    const error = await orError(step(), KubeError);
+    if (error === undefined) continue;
+    failed.push(error);
+    if (signal.aborted || error.code === 'Unreachable') break;
+  }
+  return failed;
+}
+
+/** Joins the distinct error messages. */
+export const describeFailed = (failed: readonly KubeError[]): string =>
+  [...new Set(failed.map(({ message }) => message))].join('; ');

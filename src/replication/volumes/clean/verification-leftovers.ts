@@ -6,14 +6,14 @@
 import { CHECK_NAMESPACE } from '../../../domain/objects/own-names.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import type { KubeError } from '../../../system/kube/errors.ts';
-import { type KindName, listOf, typeOf } from '../../../system/kube/requests.ts';
+import { type KindName, listOf, removeNamed } from '../../../system/kube/requests.ts';
 import { PVCS } from '../../../system/kube/resource-types.ts';
 import { inParallel } from '../../../system/runtime/parallel.ts';
 import { CONTENT, GROUP_CONTENT, type PointOwner, pointOf, SNAPSHOT, selectorOf } from '../kinds.ts';
 import { discardVolumeOf } from '../persistent-volumes.ts';
-import { tryEach } from './try-each.ts';
+import { tryEach } from './remove-snapshots.ts';
 
-const CONCURRENCY = 16;
+const MAX_CONCURRENT_DELETES = 16;
 const IN_CHECK_NAMESPACE = { namespace: CHECK_NAMESPACE };
 const LEFTOVER_KINDS: readonly (readonly [KindName, { readonly namespace?: string }])[] = [
   [PVCS, IN_CHECK_NAMESPACE],
@@ -34,14 +34,12 @@ export function removeVerificationLeftovers(
 ): Promise<readonly KubeError[]> {
   const labelSelector = selectorOf(creator, 'check');
   const steps = LEFTOVER_KINDS.map(([kind, scope]) => async () => {
-    const type = await typeOf(recovery, kind, signal);
-    if (type === undefined) return;
     const objects = await listOf(recovery, kind, { ...scope, labelSelector }, signal);
-    await inParallel(objects, CONCURRENCY, async (object) => {
+    await inParallel(objects, MAX_CONCURRENT_DELETES, async (object) => {
       const point = pointOf(object, creator);
       if (point === undefined || (await isNeeded(point))) return;
       if (kind === PVCS) await discardVolumeOf(object, recovery, signal);
-      await recovery.remove(type, { ...scope, name: object.metadata.name }, signal);
+      await removeNamed(recovery, kind, { ...scope, name: object.metadata.name }, signal);
     });
   });
   return tryEach(steps, signal);

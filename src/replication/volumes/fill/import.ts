@@ -8,22 +8,28 @@ import { type KubeObject, parseRefKey } from '../../../api/object.ts';
 import type { Clock, Millis } from '../../../domain/base/time.ts';
 import type { PointVolume } from '../../../domain/objects/point-format/point.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
-import { listOf, typeOf } from '../../../system/kube/requests.ts';
+import { apiVersionFor, type KindName, listOf, removeNamed } from '../../../system/kube/requests.ts';
+import { PVCS } from '../../../system/kube/resource-types.ts';
 import { inParallel } from '../../../system/runtime/parallel.ts';
-import { anyClassOf } from '../choose/driver-class.ts';
+import { anyClassOf } from '../choose/snapshot-class.ts';
 import {
   CONTENT,
   contentName,
+  GROUP,
+  GROUP_CLASS,
+  GROUP_CONTENT,
   type OwnerMetadata,
   ownerMetadataFor,
   type PointOwner,
+  pointOf,
   SNAPSHOT,
   SNAPSHOT_API,
   SNAPSHOT_CLASS,
+  selectorOf,
   snapshotName,
 } from '../kinds.ts';
 import { waitForSnapshots } from '../snapshot/wait-for-snapshots.ts';
-import { createContent } from './name-conflict.ts';
+import { createContent, createOrFind, type NameConflict, nameConflictWith } from './name-conflict.ts';
 
 const CONCURRENCY = 32;
 
@@ -76,7 +82,7 @@ export function importForCheck(
   };
 }
 
-export function contentOf({ snapshot, content, ref, marks, snapshotClass }: SnapshotImport): KubeObject {
+function contentOf({ snapshot, content, ref, marks, snapshotClass }: SnapshotImport): KubeObject {
   return {
     apiVersion: SNAPSHOT_API,
     kind: CONTENT.kind,
@@ -93,7 +99,7 @@ export function contentOf({ snapshot, content, ref, marks, snapshotClass }: Snap
   };
 }
 
-export function snapshotOf({ content, ref, marks, snapshotClass }: SnapshotImport): KubeObject {
+function snapshotOf({ content, ref, marks, snapshotClass }: SnapshotImport): KubeObject {
   return {
     apiVersion: SNAPSHOT_API,
     kind: SNAPSHOT.kind,
@@ -156,17 +162,107 @@ export async function findUnreadableSnapshots(
     const result = await waitForSnapshots({ read, keys, milestone: 'ready', since, timeout, clock }, signal);
     return new Map([...problems, ...result.problems]);
   } finally {
-    if (!signal.aborted) await removeContents([...ours], recovery, signal);
+    if (!signal.aborted)
+      await inParallel([...ours], CONCURRENCY, (name) => removeNamed(recovery, CONTENT, { name }, signal));
   }
 }
 
-/** Deletes imported contents. Their policy is Retain, so the snapshots stay in the storage. @throws KubeError */
-export async function removeContents(
-  names: readonly string[],
-  cluster: Cluster,
+// Creates and deletes the snapshot objects that a PVC is restored from in the recovery region. Unlike the
+// readability check, a restore must handle groups: the VolumeSnapshot of a group member never becomes ready unless
+// the snapshot controller finds a content for the group.
+
+/** Creates the objects of an import. Idempotent. @returns a name conflict, if any. @throws KubeError */
+export async function createImport(
+  snapshotImport: SnapshotImport,
+  target: Cluster,
+  signal: AbortSignal,
+): Promise<NameConflict | undefined> {
+  const groupContent = await groupContentOf(snapshotImport, target, signal);
+  const contents = [...(groupContent === undefined ? [] : [groupContent]), contentOf(snapshotImport)];
+  for (const content of contents) {
+    const conflict = await createContent(content, target, signal);
+    if (conflict !== undefined) return conflict;
+  }
+  const snapshot = await createOrFind(snapshotOf(snapshotImport), target, signal);
+  const boundContent = textAt(snapshot, 'spec', 'source', 'volumeSnapshotContentName');
+  return boundContent === snapshotImport.content ? undefined : nameConflictWith(snapshot, target);
+}
+
+/**
+ * Builds a separate group content for each import, named after its content, so that each can be deleted on its own.
+ * @returns undefined if the snapshot is in no group, or the region does not serve the kind and so does not need it
+ * @throws KubeError
+ */
+async function groupContentOf(
+  { snapshot, content, ref, marks, group }: SnapshotImport,
+  target: Cluster,
+  signal: AbortSignal,
+): Promise<KubeObject | undefined> {
+  if (group === undefined) return undefined;
+  const apiVersion = await apiVersionFor(target, GROUP_CONTENT, signal);
+  if (apiVersion === undefined) return undefined;
+  // The driver looks up the group with the Secret that this class names.
+  const groupClass = anyClassOf(snapshot.driver, await listOf(target, GROUP_CLASS, {}, signal));
+  const { handle, members } = group;
+  return {
+    apiVersion,
+    kind: GROUP_CONTENT.kind,
+    metadata: { name: content, ...marks },
+    spec: {
+      driver: snapshot.driver,
+      deletionPolicy: 'Retain',
+      ...(groupClass === undefined ? {} : { volumeGroupSnapshotClassName: groupClass }),
+      source: {
+        groupSnapshotHandles: { volumeGroupSnapshotHandle: handle, volumeSnapshotHandles: [...members] },
+      },
+      // This VolumeGroupSnapshot is never created. The controller needs only the content.
+      volumeGroupSnapshotRef: { apiVersion, kind: GROUP.kind, ...ref },
+    },
+  };
+}
+
+/** Deletes an import's objects. Their policy is Retain, so the snapshot stays in the storage. @throws KubeError */
+export async function removeImport(
+  { content, ref, group }: Pick<SnapshotImport, 'content' | 'ref' | 'group'>,
+  target: Cluster,
   signal: AbortSignal,
 ): Promise<void> {
-  const type = await typeOf(cluster, CONTENT, signal);
-  if (type !== undefined)
-    await inParallel(names, CONCURRENCY, (name) => cluster.remove(type, { name }, signal));
+  await removeNamed(target, SNAPSHOT, ref, signal);
+  await removeNamed(target, CONTENT, { name: content }, signal);
+  if (group !== undefined) await removeNamed(target, GROUP_CONTENT, { name: content }, signal);
 }
+
+/**
+ * Deletes the imports of other recovery points, left by restores that were killed before they created the PVC.
+ * Nothing else would delete them. Imports that a PVC uses as its data source are kept.
+ * @throws KubeError
+ */
+export async function removeImportsOfOtherPoints(
+  creator: PointOwner,
+  point: string,
+  target: Cluster,
+  signal: AbortSignal,
+): Promise<void> {
+  const labelSelector = selectorOf(creator, 'restore');
+  const isStale = (object: KubeObject): boolean =>
+    ![undefined, point].includes(pointOf(object, creator)) && object.metadata.deletionTimestamp === undefined;
+  for (const [kind, ref] of IMPORTED) {
+    const stale = (await listOf(target, kind, { labelSelector }, signal)).filter(isStale);
+    for (const object of stale) {
+      const { namespace = '', name } = object.metadata;
+      const field = (part: string): string => textAt(object, 'spec', ref ?? '', part) ?? '';
+      const snapshot =
+        ref === undefined ? { namespace, name } : { namespace: field('namespace'), name: field('name') };
+      const pvcs = await listOf(target, PVCS, { namespace: snapshot.namespace }, signal);
+      if (pvcs.some((pvc) => textAt(pvc, 'spec', 'dataSource', 'name') === snapshot.name)) continue;
+      await removeNamed(target, kind, ref === undefined ? snapshot : { name }, signal);
+    }
+  }
+}
+
+/** The kinds that make up an import, each with the field that names its VolumeSnapshot. */
+const IMPORTED: readonly (readonly [KindName, string | undefined])[] = [
+  [SNAPSHOT, undefined],
+  [CONTENT, 'volumeSnapshotRef'],
+  [GROUP_CONTENT, 'volumeGroupSnapshotRef'],
+];

@@ -6,8 +6,7 @@
 import { textAt } from '../../../api/fields.ts';
 import { groupOf, type KubeObject, objectKey } from '../../../api/object.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
-import { KubeError } from '../../../system/kube/errors.ts';
-import { getOne } from '../../../system/kube/requests.ts';
+import { getOne, unlessCode } from '../../../system/kube/requests.ts';
 import type { FailureExplanation } from '../../apply-outcome.ts';
 
 export type NameConflict = FailureExplanation;
@@ -18,14 +17,10 @@ export async function createOrFind(
   cluster: Cluster,
   signal: AbortSignal,
 ): Promise<KubeObject> {
-  try {
-    return await cluster.create(object, signal);
-  } catch (error) {
-    if (!(error instanceof KubeError) || error.code !== 'AlreadyExists') throw error;
-    const kind = { group: groupOf(object.apiVersion), kind: object.kind };
-    // If the existing object was terminating, it may be gone by now.
-    return (await getOne(cluster, kind, object.metadata, signal)) ?? cluster.create(object, signal);
-  }
+  const created = await unlessCode(cluster.create(object, signal), 'AlreadyExists', undefined);
+  const kind = { group: groupOf(object.apiVersion), kind: object.kind };
+  // If the existing object was terminating, it may be gone by now.
+  return created ?? (await getOne(cluster, kind, object.metadata, signal)) ?? cluster.create(object, signal);
 }
 
 /** The spec fields that identify a content's storage snapshot and its snapshot object. */

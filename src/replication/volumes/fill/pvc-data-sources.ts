@@ -2,7 +2,7 @@
  * Gives a restored PVC the data of its recovery point, by setting its data source to a VolumeSnapshot that we import
  * from the storage. This replaces the PVC's original data source, which is obsolete.
  */
-import { fieldsAt, textAt } from '../../../api/fields.ts';
+import { definedFields, fieldsAt, textAt } from '../../../api/fields.ts';
 import { type KubeObject, parseRefKey } from '../../../api/object.ts';
 import { parseQuantity } from '../../../domain/base/quantity.ts';
 import type { PointManifest, PointVolume } from '../../../domain/objects/point-format/point.ts';
@@ -16,8 +16,7 @@ import {
   SNAPSHOT,
   SNAPSHOT_GROUP,
 } from '../kinds.ts';
-import { createImport, removeImportsOfOtherPoints } from './create-import.ts';
-import { groupOf, type SnapshotImport, snapshotClassesByDriver } from './import.ts';
+import { createImport, groupOf, removeImportsOfOtherPoints, snapshotClassesByDriver } from './import.ts';
 import type { NameConflict } from './name-conflict.ts';
 
 /** The data sources for the PVCs of one recovery point in one target cluster. */
@@ -47,10 +46,18 @@ export function pvcDataSources(
     },
     provide: async (key, signal) => {
       const volume = byClaim.get(key);
-      if (volume?.snapshot === undefined) return undefined;
+      const { namespace, name } = parseRefKey(key) ?? {};
+      if (volume?.snapshot === undefined || namespace === undefined || name === undefined) return undefined;
       await removeStaleImports(signal);
-      const snapshotImport = restoreImport(volume, manifest, creator, target.name, await classes(signal));
-      return snapshotImport && createImport(snapshotImport, target, signal);
+      const snapshotImport = {
+        snapshot: volume.snapshot,
+        content: contentName('restore', point, { namespace, name }),
+        ref: { namespace, name: restoredName(manifest, target.name, { name }) },
+        marks: ownerMetadataFor(creator, 'restore', point),
+        snapshotClass: (await classes(signal)).get(volume.snapshot.driver),
+        group: groupOf(volume, volumes),
+      };
+      return createImport(snapshotImport, target, signal);
     },
   };
 }
@@ -69,29 +76,6 @@ function memoize<T>(load: (signal: AbortSignal) => Promise<T>): (signal: AbortSi
   };
 }
 
-/** @returns undefined if the recovery point has no snapshot handle for the PVC */
-function restoreImport(
-  volume: PointVolume,
-  manifest: PointManifest,
-  creator: PointOwner,
-  region: string,
-  classes: ReadonlyMap<string, string>,
-): SnapshotImport | undefined {
-  const { name: point, volumes = [] } = manifest;
-  const { claim, snapshot } = volume;
-  const { namespace, name } = parseRefKey(claim) ?? {};
-  if (snapshot === undefined || namespace === undefined || name === undefined) return undefined;
-  const id = { namespace, name };
-  return {
-    snapshot,
-    content: contentName('restore', point, id),
-    ref: { namespace, name: restoredName(manifest, region, id) },
-    marks: ownerMetadataFor(creator, 'restore', point),
-    snapshotClass: classes.get(snapshot.driver),
-    group: groupOf(volume, volumes),
-  };
-}
-
 /** @param source name of a VolumeSnapshot in the PVC's namespace */
 export function withSnapshotSource(
   pvc: KubeObject,
@@ -102,10 +86,7 @@ export function withSnapshotSource(
   // No volume is provisioned for a PVC with a selector.
   const spec = omit(fieldsAt(pvc, 'spec') ?? {}, ['selector']);
   const storage = largest(textAt(spec, 'resources', 'requests', 'storage'), snapshot?.restoreSize);
-  const requests = {
-    ...fieldsAt(spec, 'resources', 'requests'),
-    ...(storage === undefined ? {} : { storage }),
-  };
+  const requests = { ...fieldsAt(spec, 'resources', 'requests'), ...definedFields({ storage }) };
   return {
     ...pvc,
     spec: {
@@ -120,9 +101,7 @@ export function withSnapshotSource(
 
 /** A volume must be at least as large as its snapshot, which may exceed the size that the PVC requests. */
 function largest(requested: string | undefined, restoreSize: string | undefined): string | undefined {
-  const [requestedBytes, snapshotBytes] = [requested, restoreSize].map((text) =>
-    text === undefined ? undefined : parseQuantity(text),
-  );
+  const [requestedBytes, snapshotBytes] = [requested, restoreSize].map(parseQuantity);
   if (requestedBytes === undefined || snapshotBytes === undefined) return requested ?? restoreSize;
   return snapshotBytes > requestedBytes ? restoreSize : requested;
 }

@@ -11,11 +11,11 @@ import type { EarlierPoints } from '../../../domain/data/mover/fallback.ts';
 import type { VolumeGuard } from '../../../domain/data/mover/set-aside.ts';
 import type { PvcDataState } from '../../../domain/data/volumes/pvc-data-state.ts';
 import type { Choice } from '../../../domain/data/volumes/strategy.ts';
-import { type Verdict } from '../../../domain/executions/deletion/may-delete.ts';
+import type { Verdict } from '../../../domain/executions/deletion/may-delete.ts';
 import type { PointManifest, PointVolume } from '../../../domain/objects/point-format/point.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
-import { isRejection } from '../../../system/request-outcome.ts';
+import { orRejection } from '../../../system/request-outcome.ts';
 import type { Log } from '../../../system/runtime/log.ts';
 import type { OnlineBackups } from '../../databases/online-backup.ts';
 import type { OpenPoint, Regions } from '../../engine.ts';
@@ -86,7 +86,7 @@ export interface CopyContext {
   readonly trials: DriverKnowledge;
   /** The volumes of the scenario's newest recovery point, in either direction. */
   readonly previous?: readonly PointVolume[] | undefined;
-  readonly mover?: MoverDeps | undefined;
+  readonly mover: MoverDeps;
 }
 
 /** By key of the PVC. */
@@ -134,7 +134,7 @@ export interface VerifyContext {
   readonly creator: PointOwner;
   readonly samples: SampleSchedule;
   readonly log: Log;
-  readonly mover?: MoverDeps | undefined;
+  readonly mover: MoverDeps;
   /** The PVC as the source has it now. */
   readonly claim: (key: string) => KubeObject | undefined;
 }
@@ -160,7 +160,7 @@ export interface MaintainContext extends MaintenanceTask {
   readonly open: (signal: AbortSignal) => Promise<OpenPoint>;
   readonly creator: PointOwner;
   readonly region: Cluster;
-  readonly mover: MoverDeps | undefined;
+  readonly mover: MoverDeps;
   /** Whether all snapshots may go, except those of these recovery points. */
   readonly mayForget: (signal: AbortSignal) => Promise<Verdict<{ readonly except: string[] }>>;
 }
@@ -173,7 +173,7 @@ export interface ProvideContext extends VerificationTarget {
   readonly creator: PointOwner;
   /** Imports the snapshots of the recovery point. */
   readonly data: PvcDataSources;
-  readonly mover?: MoverDeps | undefined;
+  readonly mover: MoverDeps;
   readonly guard?: VolumeGuard | undefined;
   readonly isPlannedMove?: boolean | undefined;
   readonly execution?: string | undefined;
@@ -207,10 +207,6 @@ export interface CleanContext {
 
 /** Turns a permanent refusal of the API server into a message, so that the PVC can be named with it. */
 export async function orRefusal<T>(work: () => Promise<T | string>): Promise<T | string> {
-  try {
-    return await work();
-  } catch (error) {
-    if (!(error instanceof KubeError) || !isRejection(error)) throw error;
-    return error.message;
-  }
+  const result = await orRejection(work());
+  return result instanceof KubeError ? result.message : result;
 }

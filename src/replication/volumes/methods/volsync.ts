@@ -5,7 +5,7 @@ import { REPLICATION_DESTINATION, REPLICATION_SOURCE } from '../../../domain/obj
 import type { PointVolume } from '../../../domain/objects/point-format/point.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { type KindName, listOf, removeOne } from '../../../system/kube/requests.ts';
-import { tryEach } from '../clean/try-each.ts';
+import { tryEach } from '../clean/remove-snapshots.ts';
 import { pointOf, selectorOf } from '../kinds.ts';
 import type { PvcToSync } from '../volsync/destination.ts';
 import { prepareSyncs } from '../volsync/volsync.ts';
@@ -65,12 +65,8 @@ async function removeEnds(
   region: Cluster,
   signal: AbortSignal,
 ): Promise<void> {
-  for (const object of await listOf(
-    region,
-    kind,
-    { labelSelector: selectorOf(creator, 'volsync') },
-    signal,
-  )) {
+  const labelSelector = selectorOf(creator, 'volsync');
+  for (const object of await listOf(region, kind, { labelSelector }, signal)) {
     const point = pointOf(object, creator);
     if (point !== undefined && !(await isNeeded(point, object))) await removeOne(region, object, signal);
   }

@@ -29,8 +29,8 @@ import {
   readAzureCredentials,
   readGoogleCredentials,
   readSettings,
-} from '../../../system/store/credentials.ts';
-import type { SecretReader } from '../../../system/store/secrets.ts';
+  type SecretReader,
+} from '../../../system/store/secrets.ts';
 import type { Store } from '../../../system/store/store.ts';
 import type { CheapKeyFor, OpenRepository } from '../../points/restic-format.ts';
 import type { Transfers } from '../transfers.ts';
@@ -45,8 +45,8 @@ export interface MoverServices {
   /** Absent in a recovery without the operator. */
   readonly waiting?: WaitingMovers;
   readonly format?: { readonly openRepository: OpenRepository; readonly cheapKeyFor: CheapKeyFor };
-  /** From the RegionHealth, which a recovery without the operator does not have. */
-  readonly autoscalingOf?: (region: string) => Autoscaling | undefined;
+  /** From the RegionHealth. A recovery without the operator has none. */
+  readonly autoscalingOf: (region: string) => Autoscaling | undefined;
 }
 
 /** The mover of one store. */
@@ -75,23 +75,19 @@ export async function settingsIn(region: Cluster, signal: AbortSignal): Promise<
 
 /** @returns why no mover can run in the region, with the fix. @throws KubeError, StoreError */
 export async function moverAccess(
-  mover: MoverDeps | undefined,
+  mover: MoverDeps,
   region: Cluster,
   volumes: Pick<VolumesSpec, 'mover'> | undefined,
   signal: AbortSignal,
 ): Promise<MoverAccess | string> {
-  if (mover?.bucket === undefined) return NEEDS_BUCKET;
+  if (mover.bucket === undefined) return NEEDS_BUCKET;
   const { bucket, secrets } = mover;
   const settings = await settingsIn(region, signal);
   if (settings === undefined) return notEnabledIn(region.name);
   const keyring = await recoveryKeys(secrets, signal);
   if (typeof keyring === 'string') return keyring;
-  const connection = await connector(
-    bucket,
-    keyring,
-    { secrets, name: volumes?.mover?.credentialsSecret },
-    signal,
-  );
+  const credentials = { secrets, name: volumes?.mover?.credentialsSecret };
+  const connection = await connector(bucket, keyring, credentials, signal);
   return typeof connection === 'string' ? connection : { mover, region, settings, keyring, connection };
 }
 

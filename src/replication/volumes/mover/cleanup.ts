@@ -25,15 +25,23 @@ import {
   removeObjects,
   SINGLE,
 } from '../clean/remove-snapshots.ts';
-import { CONTENT, GROUP, GROUP_CONTENT, MOVER_INPUT_LABEL, SNAPSHOT } from '../kinds.ts';
-import { ALIAS_LABEL, ASIDE_LABEL, MOVER_LABEL } from '../labels.ts';
+import {
+  ALIAS_LABEL,
+  ASIDE_LABEL,
+  CONTENT,
+  GROUP,
+  GROUP_CONTENT,
+  MOVER_INPUT_LABEL,
+  MOVER_LABEL,
+  SNAPSHOT,
+} from '../kinds.ts';
 import { deleteVolume } from '../persistent-volumes.ts';
 import { lacksTask } from '../task-pods.ts';
 import { CLONE_SUFFIX } from './marks.ts';
 import { removeClaim, removeMoverObjects } from './remove.ts';
 import { abandon, observeHandOver } from './staging/hand-over.ts';
+import { recordUnattendedFill } from './staging/set-aside.ts';
 import { handOversIn } from './staging/staging.ts';
-import { recordUnattendedFill } from './staging/unattended-fill.ts';
 
 export interface FoundTemporary extends Omit<Temporary, 'owner'> {
   readonly object: KubeObject;

@@ -3,8 +3,15 @@
 import type { KubeObject } from '../../../api/object.ts';
 import { distinctName } from '../../../api/ownership.ts';
 import { repositoryOf } from '../../../domain/data/mover/repository.ts';
-import { type OwnerMetadata, ownerMetadataFor, type PointOwner, type Purpose, selectorOf } from '../kinds.ts';
-import { MOVER_LABEL, recordedRepository } from '../labels.ts';
+import {
+  MOVER_LABEL,
+  type OwnerMetadata,
+  ownerMetadataFor,
+  type PointOwner,
+  type Purpose,
+  recordedRepository,
+  selectorOf,
+} from '../kinds.ts';
 import type { MoverDeps, RepositoryName } from './access.ts';
 
 export const asideOwner = ({ owner }: Pick<PointOwner, 'owner'>): string =>

@@ -1,11 +1,19 @@
 /** Starts mover Pods, and follows them to their result. */
-
 import { parseJson, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
-import type { Transfer } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
+import type { Transfer, VolumesSpec } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import { parseQuantity } from '../../../domain/base/quantity.ts';
-import { between, type Clock, type Millis, millis, seconds } from '../../../domain/base/time.ts';
-import { MOVER_CONTAINER, moverPod, type PodRequest } from '../../../domain/data/mover/pod.ts';
+import {
+  between,
+  type Clock,
+  laterBy,
+  type Millis,
+  millis,
+  minutes,
+  seconds,
+} from '../../../domain/base/time.ts';
+import { type MoverDemand, sharesOf } from '../../../domain/data/mover/admission.ts';
+import { MOVER_CONTAINER, moverPod, type PodRequest, podState } from '../../../domain/data/mover/pod.ts';
 import {
   failure,
   type MoverProgress,
@@ -14,18 +22,108 @@ import {
   moverProgress,
 } from '../../../domain/data/mover/task.ts';
 import type { NO_TASK } from '../../../domain/data/mover/waiting.ts';
+import { waitsForConsumer } from '../../../domain/data/volumes/provisioning.ts';
+import { snapshotTimeoutOf } from '../../../domain/data/volumes/snapshots.ts';
 import { MOVER_NAMESPACE } from '../../../domain/objects/own-names.ts';
-import type { Cluster } from '../../../system/kube/cluster.ts';
+import type { Cluster, Informer, ResourceType } from '../../../system/kube/cluster.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
-import { getOne } from '../../../system/kube/requests.ts';
-import { PODS, PVCS, STORAGE_CLASSES } from '../../../system/kube/resource-types.ts';
-import { DeadlineExceededError, withinDeadline } from '../../../system/runtime/deadline.ts';
+import { getOne, typeOf } from '../../../system/kube/requests.ts';
+import { PODS, PVCS } from '../../../system/kube/resource-types.ts';
+import {
+  DeadlineExceededError,
+  FINISHED,
+  waitAtMost,
+  withinDeadline,
+} from '../../../system/runtime/deadline.ts';
 import type { ScenarioName } from '../../scenario.ts';
+import { storageClassNamed } from '../persistent-volumes.ts';
+import { capacityOf, lastCapacityOf } from '../region-capacity.ts';
 import { createPod, followPod, notStarted } from '../task-pods.ts';
 import type { TransferId } from '../transfers.ts';
 import type { MoverAccess, MoverDeps } from './access.ts';
 import { uniqueName } from './marks.ts';
-import { PodWatch, pauseAfter } from './pod-watch.ts';
+
+// Paces the loops that follow a mover Pod. A watch only ends their pauses early. They still read the Pod themselves,
+// because a watch on a failing region looks the same as one without changes.
+
+/** Without a watch. Most incremental copies end early, and a slower one may be waiting for a disk to attach. */
+export const pauseAfter = (age: Millis): Millis => millis(age < seconds(6) ? 200 + age / 50 : 1000);
+
+/** Ignores the conditions and addresses that a Pod gains while it starts. */
+function stageOf(pod: KubeObject | undefined): string {
+  if (pod === undefined || pod.metadata.deletionTimestamp !== undefined) return 'gone';
+  const state = podState(pod);
+  return state.kind === 'starting' && state.detail !== undefined ? 'hindered' : state.kind;
+}
+
+interface Watch {
+  readonly uid: string | undefined;
+  readonly informer: Informer;
+  readonly stop: AbortController;
+}
+
+/** Watches the Pod of its latest pause, until `close`. */
+export class PodWatch {
+  readonly #region: Cluster;
+  readonly #clock: Clock;
+  #watch: Watch | undefined;
+  /** The stage for which the last pause ended. A watch that lags behind the reads must not end every pause. */
+  #reported = '';
+  #onChange: (() => void) | undefined;
+
+  constructor(region: Cluster, clock: Clock) {
+    this.#region = region;
+    this.#clock = clock;
+  }
+
+  /**
+   * Returns when the Pod has started, ended, met an obstacle or been deleted, and at the latest after `limit`.
+   * @param pod as the caller last read it
+   * @throws KubeError, and the signal's reason
+   */
+  async pause(
+    pod: KubeObject,
+    { age, limit }: { readonly age: Millis; readonly limit: Millis },
+    signal: AbortSignal,
+  ): Promise<void> {
+    const type = await typeOf(this.#region, PODS, signal);
+    const poll = millis(Math.min(pauseAfter(age), limit));
+    if (type?.verbs.includes('watch') !== true) return this.#clock.sleep(poll, signal);
+    const informer = this.#informerFor(pod, type);
+    const changed = new Promise<void>((resolve) => {
+      this.#onChange = (): void => {
+        const stage = stageOf(informer.get(pod.metadata));
+        if (informer.position() === undefined || stage === this.#reported) return;
+        this.#reported = stage;
+        if (stage !== stageOf(pod)) resolve();
+      };
+      this.#onChange();
+    });
+    try {
+      await waitAtMost(this.#clock, poll, changed, signal);
+      if (informer.isWatching()) await waitAtMost(this.#clock, millis(limit - poll), changed, signal);
+    } finally {
+      this.#onChange = undefined;
+    }
+  }
+
+  close(): void {
+    this.#watch?.stop.abort(FINISHED);
+    this.#watch = undefined;
+  }
+
+  #informerFor({ metadata: { name, uid } }: KubeObject, type: ResourceType): Informer {
+    if (this.#watch !== undefined && this.#watch.uid === uid) return this.#watch.informer;
+    this.close();
+    const stop = new AbortController();
+    const onChange = (): void => this.#onChange?.();
+    const only = { namespace: MOVER_NAMESPACE, fieldSelector: `metadata.name=${name}` };
+    const informer = this.#region.informer(type, { ...only, onChange, onList: onChange }, stop.signal);
+    this.#watch = { uid, informer, stop };
+    this.#reported = '';
+    return informer;
+  }
+}
 
 export interface MoverJob {
   readonly pod: PodRequest;
@@ -50,10 +148,8 @@ const BIND_POLLS = 30;
 async function letBind({ mover, region }: MoverAccess, name: string, signal: AbortSignal): Promise<void> {
   const read = () => getOne(region, PVCS, { namespace: MOVER_NAMESPACE, name }, signal);
   let claim = await read();
-  const className = textAt(claim, 'spec', 'storageClassName') ?? '';
-  const storageClass =
-    className === '' ? undefined : await getOne(region, STORAGE_CLASSES, { name: className }, signal);
-  if (textAt(storageClass, 'volumeBindingMode') === 'WaitForFirstConsumer') return;
+  if (waitsForConsumer(await storageClassNamed(textAt(claim, 'spec', 'storageClassName'), region, signal)))
+    return;
   for (let poll = 0; poll < BIND_POLLS && textAt(claim, 'status', 'phase') === 'Pending'; poll += 1) {
     await mover.clock.sleep(BIND_POLL, signal);
     claim = await read();
@@ -85,11 +181,8 @@ export async function startWithTask(
     if (claim !== undefined) await letBind(access, claim, signal);
   const { azure } = 'connection' in task ? task.connection : access.connection('');
   const usesAzureIdentity = azure !== undefined && azure.accountKey === undefined;
-  const manifest = moverPod(
-    { ...pod, usesAzureIdentity },
-    access.settings,
-    uniqueName(access.mover, pod.name),
-  );
+  const secret = uniqueName(access.mover, pod.name);
+  const manifest = moverPod({ ...pod, usesAzureIdentity }, access.settings, secret);
   return createPod(manifest, task, { region: access.region, clock: access.mover.clock }, signal);
 }
 
@@ -194,4 +287,30 @@ export async function runPod(
     watch.close();
     if (reporting !== undefined) mover.transfers.end(reporting.scenario, reporting.transfer);
   }
+}
+
+/** The limits of a job that no application waits for. */
+export const backgroundLimits = (access: MoverAccess, volumes: VolumesSpec | undefined) => ({
+  timeout: snapshotTimeoutOf(volumes),
+  bytesPerSecond: bandwidthShare(access),
+});
+
+/** A scenario's refreshes wait for its check or prune, so those must not stay last forever. */
+const DEFAULT_WAIT = minutes(5);
+/**
+ * Queues the mover's work until its region has room. Restores for a DRExecution do not pass through here.
+ * The earliest deadline goes first. @throws what `work` throws, and the signal's reason
+ */
+export async function admitted<T>(
+  access: MoverAccess,
+  demand: MoverDemand & { readonly deadline?: number },
+  signal: AbortSignal,
+  work: () => Promise<T>,
+): Promise<T> {
+  const { mover, region, settings } = access;
+  const { kind, deadline = laterBy(mover.clock.now(), DEFAULT_WAIT) } = demand;
+  if (kind !== 'Urgent') await capacityOf(access, signal);
+  const shares = sharesOf(demand, lastCapacityOf(region), settings.maxPods);
+  const slot = { key: `region ${region.name}`, limit: Number.POSITIVE_INFINITY, shares, deadline };
+  return mover.slots.run(slot, signal, work);
 }

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { memoryCluster } from '../../../../test/support/memory-cluster.ts';
 import { PURPOSE_LABEL } from '../../../api/ownership.ts';
-import { ALIAS_LABEL } from '../labels.ts';
+import { ALIAS_LABEL } from '../kinds.ts';
 import { findAttachedAliases, isProvisionedFor } from '../persistent-volumes.ts';
 
 const volume = (name: string, labels: Record<string, string>) => ({

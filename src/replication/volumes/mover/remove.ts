@@ -9,8 +9,7 @@ import { PERSISTENT_VOLUMES, PODS, PVCS } from '../../../system/kube/resource-ty
 import { withSecondAttempt } from '../../../system/request-outcome.ts';
 import { withinDeadline } from '../../../system/runtime/deadline.ts';
 import { describeError } from '../../../system/runtime/log.ts';
-import { CONTENT, GROUP_CONTENT, SNAPSHOT } from '../kinds.ts';
-import { ALIAS_LABEL } from '../labels.ts';
+import { ALIAS_LABEL, CONTENT, GROUP_CONTENT, SNAPSHOT } from '../kinds.ts';
 import { discardVolumeOf, findAttachedAliases } from '../persistent-volumes.ts';
 import type { MoverDeps } from './access.ts';
 

@@ -14,7 +14,7 @@ import type { RegionalCopies } from '../../engine.ts';
 import { missingSnapshot } from '../../points/repositories.ts';
 import type { ScenarioIdentity } from '../../scenario.ts';
 import type { Mover } from '../../services.ts';
-import { tryEach } from '../clean/try-each.ts';
+import { tryEach } from '../clean/remove-snapshots.ts';
 import { type PointOwner, pointOf, selectorOf } from '../kinds.ts';
 import {
   confirmation,
@@ -26,18 +26,17 @@ import { volumeOfClaim } from '../persistent-volumes.ts';
 import { asBound, boundTo, withoutSource, withSourceOf } from '../place/pre-bind.ts';
 import { type MoverDeps, moverAccess, settingsIn } from './access.ts';
 import { prepareCopies } from './backup/copy.ts';
-import { startReadersForMove } from './backup/read-ahead.ts';
+import { startReadersForMove } from './backup/waiting-reader.ts';
 import { checkSqlite } from './check-sqlite.ts';
 import { removeAbandonedClones, removeStaging } from './cleanup.ts';
 import { regionalCopies } from './regional-copy/copies.ts';
 import { removeMoverObjects } from './remove.ts';
 import { checkRepositories } from './repository/check.ts';
 import { pruneRepositories } from './repository/prune.ts';
-import { comparePrefilled } from './staging/compare.ts';
+import { handOverStep } from './staging/fallback.ts';
 import { proveHandOver } from './staging/hand-over.ts';
-import { prefill } from './staging/prefill.ts';
+import { comparePrefilled, prefill } from './staging/prefill.ts';
 import { tendSetAside } from './staging/rescue.ts';
-import { handOverStep } from './staging/reserve-volume.ts';
 import { stagingSelector } from './staging/staging.ts';
 
 const CONCURRENCY = 16;
@@ -50,15 +49,12 @@ export const copiesInRegions =
   (scenario: ScenarioIdentity, region: Cluster): RegionalCopies =>
     regionalCopies({ ...deps, region, creator: creatorFor(scenario) });
 
-export const moverOperations = (
-  mover: MoverDeps | undefined,
-  creatorFor: OwnerOf,
-): Omit<Mover, 'maintainVolumes'> => ({
+export const moverOperations = (mover: MoverDeps, creatorFor: OwnerOf): Omit<Mover, 'maintainVolumes'> => ({
   compareVolumes: ({ scenario, ...request }, region, signal) =>
     comparePrefilled({ ...request, region, creator: creatorFor(scenario) }, mover, signal),
   startMovers: ({ scenario, ...request }, region, signal) =>
     startReadersForMove({ ...request, region, mover, creator: creatorFor(scenario) }, signal),
-  ...(mover?.bucket && {
+  ...(mover.bucket && {
     fillVolume: (request, owner, signal) =>
       handOverStep({ ...request, mover, creator: creatorFor(owner) }, {}, signal),
     discardVolume: async ({ region, restic }, owner, signal) => {
@@ -78,7 +74,7 @@ export const moverMethod: ReplicationMethod = {
   // `maintain` verifies that the recovery region can restore the data, which may take hours the first time.
   verify: async (volumes, { mover }, signal) => {
     const missing = await inParallel(volumes, CONCURRENCY, async ({ claim, restic }) => {
-      const isStored = restic && mover && (await missingSnapshot(mover.store, restic, signal)) === undefined;
+      const isStored = restic && (await missingSnapshot(mover.store, restic, signal)) === undefined;
       return isStored === true ? [] : [`${claim}: its restic snapshot is not in the store`];
     });
     return confirmation(missing.flat());
@@ -111,8 +107,7 @@ export const moverMethod: ReplicationMethod = {
         object: withSourceOf(asBound(claim, existing), existing),
         ...noteOn(await volumeOfClaim(existing, target, signal), claim),
       };
-    if (restic === undefined || mover === undefined)
-      return notYet(claim, { kind: 'failed', message: NEEDS_BUCKET });
+    if (restic === undefined) return notYet(claim, { kind: 'failed', message: NEEDS_BUCKET });
     const staging = {
       mover,
       creator,

@@ -28,8 +28,7 @@ import { CSI_DRIVER } from '../kinds.ts';
 import { capacityOf } from '../region-capacity.ts';
 import type { SentTask, WaitingPod } from '../waiting-movers.ts';
 import type { MoverAccess } from './access.ts';
-import { PodWatch } from './pod-watch.ts';
-import { REPORT_EVERY } from './pods.ts';
+import { PodWatch, REPORT_EVERY } from './pods.ts';
 
 export interface Duty {
   /** Creates the Pod, unless the caller has. */
@@ -179,13 +178,7 @@ export class WaitingMover implements WaitingPod {
   }
 
   async #hold(pod: KubeObject): Promise<void> {
-    const [
-      {
-        mover: { clock },
-        region,
-      },
-      { signal },
-    ] = [this.#access, this.#ending];
+    const [{ clock }, { region }, { signal }] = [this.#access.mover, this.#access, this.#ending];
     const key = { namespace: MOVER_NAMESPACE, name: pod.metadata.name };
     const onLine = (line: string): void => this.#onLine(line);
     const attachment = await region.attach(key, { container: MOVER_CONTAINER, onLine }, signal);
@@ -197,12 +190,8 @@ export class WaitingMover implements WaitingPod {
       await clock.sleep(HEARTBEAT_INTERVAL, signal);
       if (this.#heardAt === undefined) return;
       const isSilent = this.#heardAt < sentAt;
-      if (
-        await withinDeadline(clock, HEARTBEAT_INTERVAL, signal, (bounded) =>
-          this.#mustEnd(pod, { since, isSilent }, bounded),
-        )
-      )
-        return;
+      const mustEnd = (bounded: AbortSignal) => this.#mustEnd(pod, { since, isSilent }, bounded);
+      if (await withinDeadline(clock, HEARTBEAT_INTERVAL, signal, mustEnd)) return;
     }
   }
 
@@ -266,9 +255,6 @@ export async function waitWith(
 ): Promise<Millis | undefined> {
   if (longestWait(occasion) === undefined) return undefined;
   const name = textAt(volume, 'spec', 'csi', 'driver');
-  return waitFor(
-    occasion,
-    volume,
-    name === undefined ? undefined : await getOne(region, CSI_DRIVER, { name }, signal),
-  );
+  const driver = name === undefined ? undefined : await getOne(region, CSI_DRIVER, { name }, signal);
+  return waitFor(occasion, volume, driver);
 }

@@ -1,22 +1,26 @@
 /**
- * Pre-binds a PVC so that it gets one specific volume or none, and recreates the PersistentVolume for storage that
- * both regions can reach.
+ * Builds a PVC that gets no copied data: it is pre-bound to one specific volume or none, or it is empty. It also
+ * recreates the PersistentVolume for storage that both regions can reach.
  */
 import { at, type Fields, fieldsAt, pick, textAt } from '../../../api/fields.ts';
-import type { KubeObject } from '../../../api/object.ts';
+import { type KubeObject, refKey } from '../../../api/object.ts';
 import { boundedName, distinctName } from '../../../api/ownership.ts';
 import { parseQuantity } from '../../../domain/base/quantity.ts';
 import { requestedBytes } from '../../../domain/data/mover/staging-size.ts';
+import { withoutInitAnnotations } from '../../../domain/data/volumes/init-annotations.ts';
 import { WAITED_FOR_LABEL } from '../../../domain/data/volumes/pvc-data-state.ts';
+import { INSTEAD_OF_ANNOTATION, isUsedInsteadOf } from '../../../domain/data/volumes/surviving-volume.ts';
 import { isReservedFor } from '../../../domain/data/volumes/volume-binding.ts';
 import { kindOf } from '../../../domain/objects/kinds.ts';
-import type { SourceVolume } from '../../../domain/objects/point-format/point.ts';
+import type { PointManifest, SourceVolume } from '../../../domain/objects/point-format/point.ts';
 import { storageClassOf } from '../../../domain/objects/storage-class.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
+import { PERSISTENT_VOLUMES } from '../../../system/kube/resource-types.ts';
 import { omit } from '../../objects/editing.ts';
 import { createOrFind, type NameConflict, nameConflictWith } from '../fill/name-conflict.ts';
-import type { OwnerMetadata } from '../kinds.ts';
+import { type OwnerMetadata, volumeNameOf } from '../kinds.ts';
 import type { PreparedPvc } from '../methods/method.ts';
+import { volumeOfClaim } from '../persistent-volumes.ts';
 
 const NAME_LIMIT = 253;
 const LABEL_LIMIT = 63;
@@ -127,3 +131,86 @@ export const describeUnwantedBinding = (volume: string, region: string): NameCon
   cause: `${region} would bind the PVC to the existing PersistentVolume ${volume}, with whatever data it holds, instead of provisioning a new one`,
   remedy: `reserve ${volume} for its intended PVC with spec.claimRef, or delete it`,
 });
+
+// Binds a PVC to the volume that survived its deletion, and recognises such a PVC afterwards.
+
+/** Reserves the volume for the next PVC of that name, unless it has changed since it was read. @throws KubeError */
+export async function reserveSurvivor(
+  { metadata }: KubeObject,
+  { name }: PointManifest,
+  target: Cluster,
+  signal: AbortSignal,
+): Promise<undefined> {
+  const patch = {
+    metadata: { resourceVersion: metadata.resourceVersion, annotations: { [INSTEAD_OF_ANNOTATION]: name } },
+    spec: { claimRef: { uid: null, resourceVersion: null } },
+  };
+  await target.mergePatch(PERSISTENT_VOLUMES, metadata, patch, signal);
+}
+
+/** Returns the PVC's volume if it stands in for the data of this recovery point. @throws KubeError */
+export async function survivorOf(
+  pvc: KubeObject,
+  manifest: PointManifest,
+  target: Cluster,
+  signal: AbortSignal,
+): Promise<KubeObject | undefined> {
+  if (target.name !== manifest.sourceRegion) return undefined;
+  const volume = await volumeOfClaim(pvc, target, signal);
+  return volume !== undefined && isUsedInsteadOf(volume, manifest) ? volume : undefined;
+}
+
+/**
+ * Prepares a PVC that is restored without data. It loses any annotation that tells its operator it is initialised.
+ * It also loses a data source that is not in the recovery point, such as an old snapshot or one from an earlier
+ * recovery, because it would wait for that forever. A data source that is in the recovery point is restored first,
+ * and populates the PVC as it did originally.
+ * @param object a PVC whose data is not in the recovery point
+ * @param manifest with the recovery region's names
+ * @param existing the PVC with this name in the region, if any
+ */
+export function asEmptyPvc(
+  object: KubeObject,
+  manifest: Pick<PointManifest, 'objects'>,
+  existing?: KubeObject,
+): PreparedPvc {
+  const result = withoutMissingSource(object, manifest, existing);
+  const { claim, removed } = withoutInitAnnotations(result.object, existing);
+  if (removed.length === 0) return { ...result, object: claim };
+  const annotationNote = `${object.kind} ${object.metadata.name} is empty, so it was created without the annotation ${removed.join(', ')}, which would tell its operator that it is initialised`;
+  return {
+    object: claim,
+    note: result.note === undefined ? annotationNote : `${result.note}; ${annotationNote}`,
+  };
+}
+
+function withoutMissingSource(
+  object: KubeObject,
+  manifest: Pick<PointManifest, 'objects'>,
+  existing: KubeObject | undefined,
+): PreparedPvc {
+  const source = sourceOf(object);
+  if (source === undefined) return { object };
+  const isInPoint = manifest.objects.some(({ key }) => key === source);
+  // A PVC that names its volume is not populated any more.
+  if (
+    existing !== undefined &&
+    (textAt(existing, 'status', 'phase') === 'Bound' || volumeNameOf(existing) !== undefined) &&
+    (isInPoint || sourceOf(existing) !== undefined)
+  )
+    return { object: withSourceOf(object, existing) };
+  if (isInPoint) return { object };
+  const { kind, metadata } = object;
+  const note = `${kind} ${metadata.name} is empty: it was created without its data source ${source}, which is not in the recovery point`;
+  return { object: withoutSource(object), note };
+}
+
+/** Returns the refKey of a PVC's data source. The API server keeps the two fields equal. */
+function sourceOf(object: KubeObject): string | undefined {
+  const source = fieldsAt(object, 'spec', 'dataSourceRef') ?? fieldsAt(object, 'spec', 'dataSource');
+  const kind = textAt(source, 'kind');
+  const name = textAt(source, 'name');
+  const namespace = textAt(source, 'namespace') ?? object.metadata.namespace;
+  if (kind === undefined || name === undefined || namespace === undefined) return undefined;
+  return refKey({ group: textAt(source, 'apiGroup') ?? '', kind, namespace, name });
+}

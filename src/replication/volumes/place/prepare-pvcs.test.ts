@@ -1,7 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import { manifestOf } from '../../../../test/support/execution/manifest.ts';
+import { manualClock } from '../../../../test/support/manual-clock.ts';
 import { type MemoryCluster, memoryCluster } from '../../../../test/support/memory-cluster.ts';
 import { anObject } from '../../../../test/support/objects.ts';
+import { moverWithoutBucket } from '../../../../test/support/services.ts';
+import { silent } from '../../../../test/support/silent-log.ts';
 import { SERVED } from '../../../../test/support/volumes/served.ts';
 import { fieldsAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
@@ -44,7 +47,8 @@ async function place(region: MemoryCluster, given: PlaceCase = {}) {
   const point = { manifest, digest: '', object: () => captured };
   const request = sharedStorage === undefined ? undefined : { ...volumes, sharedStorage };
   const creator = { owner: shop, store: 'memory' };
-  const placing = createPvcPreparer({ point, creator, scenario: shop, target, lists, data, request });
+  const mover = moverWithoutBucket({ clock: manualClock(), log: silent });
+  const placing = createPvcPreparer({ point, creator, scenario: shop, target, lists, data, request, mover });
   const placed = await placing.placed(KEY, captured, existing, signal);
   const occupied = await placed?.provide?.(signal);
   return { spec: fieldsAt(placed?.object, 'spec'), occupied, note: placed?.note };

@@ -25,18 +25,19 @@ import { normalize } from '../../objects/normalize.ts';
 import type { OwnerMetadata } from '../kinds.ts';
 import type { PreparedPvc, ProvideContext } from '../methods/method.ts';
 import { methodOf } from '../methods/methods.ts';
-import { asEmptyPvc } from './empty-pvc.ts';
 import {
   asBound,
+  asEmptyPvc,
   blockedByExistingVolume,
   boundTo,
   provideVolume,
+  reserveSurvivor,
+  survivorOf,
   volumeFor,
   waitingFor,
   withoutSource,
 } from './pre-bind.ts';
 import { ifCapturedIn, type PredictedBinding, predictVolumeBinding } from './predict-binding.ts';
-import { reserveSurvivor, survivorOf } from './surviving-volume.ts';
 
 export interface PvcPreparer {
   /**
@@ -124,10 +125,7 @@ async function prepareNew(
   claim: KubeObject,
   signal: AbortSignal,
 ): Promise<PreparedPvc> {
-  const {
-    point: { manifest },
-    target,
-  } = deps;
+  const [{ manifest }, { target }] = [deps.point, deps];
   const method = methodOf(volume);
   const fromCopy =
     volume && method && (() => method.provide(volume, withData(deps, key, claim), undefined, deps, signal));
@@ -197,11 +195,8 @@ async function prepareExisting(
   const noteField = notes.length === 0 ? {} : { note: notes.join('; ') };
   if (textAt(existing, 'status', 'phase') === 'Bound') return { ...noteField, object };
   const { lists, request } = deps;
-  const { placement, volumes } = await predictVolumeBinding(
-    { claim: existing, volume, request },
-    lists,
-    signal,
-  );
+  const binding = { claim: existing, volume, request };
+  const { placement, volumes } = await predictVolumeBinding(binding, lists, signal);
   if (placement.kind !== 'restored') return { ...noteField, object };
   const { provide } = withRecreatedVolume(deps, volume, existing, volumes);
   return provide === undefined ? { ...noteField, object } : { ...noteField, object, provide };

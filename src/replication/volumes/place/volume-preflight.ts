@@ -11,8 +11,7 @@ import type { Cluster } from '../../../system/kube/cluster.ts';
 import type { OpenPoint } from '../../engine.ts';
 import { normalize } from '../../objects/normalize.ts';
 import { type SharedLists, sharedLists } from '../verify/shared-lists.ts';
-import { asEmptyPvc } from './empty-pvc.ts';
-import { boundTo, describeUnwantedBinding, withoutSource, withSpec } from './pre-bind.ts';
+import { asEmptyPvc, boundTo, describeUnwantedBinding, withoutSource, withSpec } from './pre-bind.ts';
 import { ifCapturedIn, predictVolumeBinding } from './predict-binding.ts';
 
 export interface VolumeCheckResult {

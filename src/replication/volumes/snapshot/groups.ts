@@ -7,13 +7,19 @@ import { textAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import { boundedName } from '../../../api/ownership.ts';
 import { groupLabels } from '../../../domain/data/volumes/snapshots.ts';
-import type { Labels } from '../../../domain/objects/labels.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
-import { apiVersionFor, getOne, isServedNow, listOf, typeOf } from '../../../system/kube/requests.ts';
+import {
+  apiVersionFor,
+  getOne,
+  isServedNow,
+  listOf,
+  MAX_PARALLEL_REQUESTS,
+  patchNamed,
+} from '../../../system/kube/requests.ts';
 import { PVCS } from '../../../system/kube/resource-types.ts';
 import { inParallel } from '../../../system/runtime/parallel.ts';
 import type { Regions } from '../../engine.ts';
-import { classesOf } from '../choose/driver-class.ts';
+import { classesOf } from '../choose/snapshot-class.ts';
 import {
   GROUP,
   GROUP_CLASS,
@@ -26,7 +32,6 @@ import {
 import type { DriverKnowledge } from './driver-knowledge.ts';
 import { isRefusal, type SnapshotRequest, type TakenSnapshot } from './snapshots.ts';
 
-const CONCURRENCY = 8;
 const NAME_LIMIT = 63;
 
 export interface RequestedGroup {
@@ -68,7 +73,7 @@ export async function requestGroupSnapshots(
   signal: AbortSignal,
 ): Promise<readonly RequestedGroup[]> {
   const possible = await possibleGroups(wanted, context, signal);
-  const created = await inParallel(possible, CONCURRENCY, async ({ object, ...group }) => {
+  const created = await inParallel(possible, MAX_PARALLEL_REQUESTS, async ({ object, ...group }) => {
     try {
       await context.regions.source.create(object, signal);
       return [group];
@@ -96,7 +101,7 @@ export async function possibleGroups(
     wanted.filter(({ driver }) => context.trials.supportsGroups(source.name, driver)),
     ({ claim, driver }) => JSON.stringify([claim.metadata.namespace, driver]),
   );
-  const possible = await inParallel([...candidates.values()], CONCURRENCY, (members) =>
+  const possible = await inParallel([...candidates.values()], MAX_PARALLEL_REQUESTS, (members) =>
     possibleGroup(members, classes, context, signal),
   );
   return possible.filter((group) => group !== undefined);
@@ -120,10 +125,18 @@ async function possibleGroup(
   const namespace = first?.claim.metadata.namespace;
   if (first === undefined || groupClass === undefined || namespace === undefined || members.length < 2)
     return undefined;
-  const labels = await labelsOf(members, namespace, source, signal);
+  const keys = new Set(members.map(({ claim }) => objectKey(claim)));
+  // Use the current PVCs, because their labels may have changed since they were selected.
+  const pvcs = await listOf(source, PVCS, { namespace }, signal);
+  const { current = [], others = [] } = Object.groupBy(pvcs, (pvc) =>
+    keys.has(objectKey(pvc)) ? 'current' : 'others',
+  );
+  const labels = current.length === members.length ? groupLabels(current, others) : undefined;
   const apiVersion = await apiVersionFor(source, GROUP, signal);
   if (labels === undefined || apiVersion === undefined) return undefined;
-  if (await isAnyStuck(groupClass, namespace, { creator, source }, signal)) return undefined;
+  const labelSelector = selectorOf(creator, 'point');
+  const earlier = await listOf(source, GROUP, { namespace, labelSelector }, signal);
+  if (earlier.some((group) => isStuck(group, groupClass))) return undefined;
   const name = boundedName(`${point}-${first.driver}`, NAME_LIMIT);
   const object = {
     apiVersion,
@@ -139,42 +152,10 @@ async function possibleGroup(
  * their finalizers are never removed, and every new request would leave another one. They disappear once a sidecar
  * handles them, and then groups are requested again.
  */
-async function isAnyStuck(
-  groupClass: string,
-  namespace: string,
-  { creator, source }: { readonly creator: PointOwner; readonly source: Cluster },
-  signal: AbortSignal,
-): Promise<boolean> {
-  const ours = await listOf(
-    source,
-    GROUP,
-    { namespace, labelSelector: selectorOf(creator, 'point') },
-    signal,
-  );
-  return ours.some(
-    (group) =>
-      group.metadata.deletionTimestamp !== undefined &&
-      textAt(group, 'status', 'creationTime') === undefined &&
-      textAt(group, 'spec', 'volumeGroupSnapshotClassName') === groupClass,
-  );
-}
-
-async function labelsOf(
-  members: readonly SnapshotRequest[],
-  namespace: string,
-  source: Cluster,
-  signal: AbortSignal,
-): Promise<Labels | undefined> {
-  const keys = new Set(members.map(({ claim }) => objectKey(claim)));
-  const all = await listOf(source, PVCS, { namespace }, signal);
-  // Use the current PVCs, because their labels may have changed since they were selected.
-  const current = all.filter((claim) => keys.has(objectKey(claim)));
-  if (current.length !== members.length) return undefined;
-  return groupLabels(
-    current,
-    all.filter((claim) => !keys.has(objectKey(claim))),
-  );
-}
+const isStuck = (group: KubeObject, groupClass: string): boolean =>
+  group.metadata.deletionTimestamp !== undefined &&
+  textAt(group, 'status', 'creationTime') === undefined &&
+  textAt(group, 'spec', 'volumeGroupSnapshotClassName') === groupClass;
 
 /**
  * Returns the members' VolumeSnapshots by PVC. Until they exist, any error of the group is reported for each member.
@@ -185,7 +166,9 @@ export async function readGroupSnapshots(
   source: Cluster,
   signal: AbortSignal,
 ): Promise<ReadonlyMap<string, KubeObject>> {
-  const results = await inParallel(groups, CONCURRENCY, (group) => readGroup(group, source, signal));
+  const results = await inParallel(groups, MAX_PARALLEL_REQUESTS, (group) =>
+    readGroup(group, source, signal),
+  );
   return new Map(results.flatMap((members) => [...members]));
 }
 
@@ -195,7 +178,12 @@ async function readGroup(
   signal: AbortSignal,
 ): Promise<ReadonlyMap<string, KubeObject>> {
   const ours = await membersOf({ namespace, name }, source, signal);
-  if (ours.length === 0) return withError(await getOne(source, GROUP, { namespace, name }, signal), members);
+  const group = ours.length === 0 ? await getOne(source, GROUP, { namespace, name }, signal) : undefined;
+  const message = textAt(group, 'status', 'error', 'message');
+  if (group !== undefined && message !== undefined)
+    return new Map(
+      members.map(({ claim }) => [objectKey(claim), { ...group, status: { error: { message } } }]),
+    );
   return new Map(
     members.flatMap(({ claim }) => {
       const snapshot = ours.find(
@@ -216,16 +204,6 @@ export async function membersOf(
   return all.filter((object) => textAt(object, 'status', 'volumeGroupSnapshotName') === name);
 }
 
-function withError(
-  group: KubeObject | undefined,
-  members: readonly SnapshotRequest[],
-): ReadonlyMap<string, KubeObject> {
-  const message = textAt(group, 'status', 'error', 'message');
-  if (group === undefined || message === undefined) return new Map();
-  const failed = { ...group, status: { error: { message } } };
-  return new Map(members.map(({ claim }) => [objectKey(claim), failed] as const));
-}
-
 /** Labels the VolumeGroupSnapshotContents as ours and sets their policy to Retain. @throws KubeError */
 export async function protectGroups(
   groups: readonly RequestedGroup[],
@@ -234,13 +212,11 @@ export async function protectGroups(
   source: Cluster,
   signal: AbortSignal,
 ): Promise<void> {
-  const type = await typeOf(source, GROUP_CONTENT, signal);
-  if (type === undefined) return;
-  await inParallel(groups, CONCURRENCY, async ({ namespace, name, members }) => {
+  await inParallel(groups, MAX_PARALLEL_REQUESTS, async ({ namespace, name, members }) => {
     const metadata = snapshotMetadata(creator, point, areMoverInput(members));
     const patch = { metadata, spec: { deletionPolicy: 'Retain' } };
     const group = await getOne(source, GROUP, { namespace, name }, signal);
     const content = textAt(group, 'status', 'boundVolumeGroupSnapshotContentName');
-    if (content !== undefined) await source.mergePatch(type, { name: content }, patch, signal);
+    if (content !== undefined) await patchNamed(source, GROUP_CONTENT, { name: content }, patch, signal);
   });
 }

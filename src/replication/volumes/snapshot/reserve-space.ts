@@ -35,7 +35,7 @@ export async function reserveSpace(
   const { mover, regions, ended = signal } = request;
   // A stopped application must not wait for other scenarios.
   const pvcs = regions.isSourceFenced === true ? [] : await thickPvcs(choices, request, signal);
-  if (mover === undefined || pvcs.length === 0) return new Map();
+  if (pvcs.length === 0) return new Map();
   const { clock, slots, log } = mover;
   const place = { mover, region: regions.source };
   const queue = {

@@ -4,14 +4,14 @@
  * snapshots in the storage.
  */
 
-import { numberAt, textAt } from '../../../api/fields.ts';
+import { definedFields, numberAt, textAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import { type Instant, instant, toRfc3339 } from '../../../domain/base/time.ts';
 import type { PointVolume } from '../../../domain/objects/point-format/point.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { keyText } from '../../../system/kube/controller/reconciler.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
-import { getOne, listOf, typeOf } from '../../../system/kube/requests.ts';
+import { getOne, listOf, patchNamed } from '../../../system/kube/requests.ts';
 import { isRejection } from '../../../system/request-outcome.ts';
 import { inParallel } from '../../../system/runtime/parallel.ts';
 import {
@@ -102,12 +102,8 @@ export async function readSnapshots(
   source: Cluster,
   signal: AbortSignal,
 ): Promise<ReadonlyMap<string, KubeObject>> {
-  const objects = await listOf(
-    source,
-    SNAPSHOT,
-    { labelSelector: selectorOf(creator, 'point', point) },
-    signal,
-  );
+  const labelSelector = selectorOf(creator, 'point', point);
+  const objects = await listOf(source, SNAPSHOT, { labelSelector }, signal);
   const byName = new Map(objects.map((object) => [keyText(object.metadata), object]));
   return new Map(
     wanted.flatMap(({ claim }) => {
@@ -158,8 +154,7 @@ export function takenOf(claim: string, snapshot: KubeObject, content: KubeObject
     cutAt: instant(Math.floor(nanos / 1e6)),
     restoreSize: textAt(snapshot, 'status', 'restoreSize'),
     ...(snapshot.metadata.labels?.[MOVER_INPUT_LABEL] === 'true' && { isMoverInput: true }),
-    ...(group === undefined ? {} : { group }),
-    ...(groupHandle === undefined ? {} : { groupHandle }),
+    ...definedFields({ group, groupHandle }),
   };
 }
 
@@ -176,16 +171,12 @@ export async function retainContents(
   cluster: Cluster,
   signal: AbortSignal,
 ): Promise<void> {
-  const type = await typeOf(cluster, CONTENT, signal);
-  if (type === undefined) return;
   await inParallel(taken, CONCURRENCY, ({ content, isMoverInput }) => {
-    const metadata = snapshotMetadata(creator, point, isMoverInput);
-    return cluster.mergePatch(
-      type,
-      { name: content },
-      { metadata, spec: { deletionPolicy: 'Retain' } },
-      signal,
-    );
+    const patch = {
+      metadata: snapshotMetadata(creator, point, isMoverInput),
+      spec: { deletionPolicy: 'Retain' },
+    };
+    return patchNamed(cluster, CONTENT, { name: content }, patch, signal);
   });
 }
 
@@ -195,11 +186,7 @@ export async function retainContents(
  */
 export function snapshotVolume(
   claim: KubeObject,
-  {
-    driver,
-    reason,
-    location,
-  }: { readonly driver: string; readonly reason: string; readonly location?: string },
+  { driver, reason, location }: { driver: string; reason: string; location?: string },
   isSampled: boolean,
   taken: TakenSnapshot,
 ): PointVolume {
@@ -213,10 +200,9 @@ export function snapshotVolume(
       driver,
       handle,
       name: `${namespace}/${name}`,
-      ...(restoreSize === undefined ? {} : { restoreSize }),
+      ...definedFields({ restoreSize }),
       sourceVolumeMode: modeOf(claim),
-      ...(group === undefined ? {} : { group: `${namespace}/${group}` }),
-      ...(groupHandle === undefined ? {} : { groupHandle }),
+      ...definedFields({ group: group && `${namespace}/${group}`, groupHandle }),
       ...(isSampled && { sampled: true }),
       ...(location !== undefined && { location }),
     },

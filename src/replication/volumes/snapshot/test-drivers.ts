@@ -63,13 +63,8 @@ export async function testDrivers(
     const snapshotImport = volume && importForCheck(volume, point, creator, classes);
     return volume && snapshotImport ? { ...snapshotImport, claim, driver, volume } : [];
   });
-  const labelSelector = selectorOf(creator, 'check', point);
-  const problems = await findUnreadableSnapshots(
-    imports,
-    recovery,
-    { labelSelector, timeout, clock },
-    signal,
-  );
+  const options = { labelSelector: selectorOf(creator, 'check', point), timeout, clock };
+  const problems = await findUnreadableSnapshots(imports, recovery, options, signal);
   const provision = async (
     claim: SnapshotRequest['claim'],
     volume: PointVolume,

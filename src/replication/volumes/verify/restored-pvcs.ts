@@ -8,9 +8,9 @@ import { getOne } from '../../../system/kube/requests.ts';
 import { PVCS } from '../../../system/kube/resource-types.ts';
 import { inParallel } from '../../../system/runtime/parallel.ts';
 import { methodOf } from '../methods/methods.ts';
-import { survivorOf } from '../place/surviving-volume.ts';
+import { survivorOf } from '../place/pre-bind.ts';
 import type { VerificationTarget } from './shared-lists.ts';
-import { checkUncopiedPvcs } from './uncopied-pvcs.ts';
+import { checkUncopiedPvc } from './uncopied-pvcs.ts';
 
 const CONCURRENCY = 16;
 
@@ -31,7 +31,11 @@ export async function verifyRestoredPvcs(
   });
   const copied = new Map(results.flat());
   const others = keys.filter((key) => !copied.has(key));
-  return new Map([...copied, ...(await checkUncopiedPvcs(manifest, others, context, signal))]);
+  const uncopied = await inParallel(others, CONCURRENCY, async (key) => {
+    const dataState = await checkUncopiedPvc(manifest, key, context, signal);
+    return dataState === undefined ? [] : [[key, dataState] as const];
+  });
+  return new Map([...copied, ...uncopied.flat()]);
 }
 
 async function survivorState(

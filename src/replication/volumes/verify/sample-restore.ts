@@ -2,8 +2,7 @@
  * Runs a sample restore: restores one PVC of a recovery point into a separate namespace of the recovery region, then
  * deletes it. A snapshot that is reported as ready does not guarantee that a volume can be provisioned from it.
  */
-
-import { fieldsAt } from '../../../api/fields.ts';
+import { fieldsAt, textAt } from '../../../api/fields.ts';
 import { type KubeObject, parseRefKey } from '../../../api/object.ts';
 import { distinctName } from '../../../api/ownership.ts';
 import type { TransformSpec } from '../../../api/v1alpha1/dr-scenario-transforms.ts';
@@ -19,24 +18,27 @@ import {
   classifyPvcData,
   type ExpectedSnapshot,
   SELECTED_NODE,
+  type SnapshotChain,
 } from '../../../domain/data/volumes/pvc-data-state.ts';
+import { NODE_REQUEST_LABEL } from '../../../domain/executions/health/nodes.ts';
 import { CHECK_NAMESPACE } from '../../../domain/objects/own-names.ts';
 import type { PointManifest, PointVolume } from '../../../domain/objects/point-format/point.ts';
+import { eventsFor } from '../../../domain/objects/status.ts';
+import { storageClassOf } from '../../../domain/objects/storage-class.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
+import { keyText } from '../../../system/kube/controller/reconciler.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
-import { getOne, listOf, typeOf } from '../../../system/kube/requests.ts';
-import { NAMESPACES, NODES, PVCS, STORAGE_CLASSES } from '../../../system/kube/resource-types.ts';
-import { isRejection } from '../../../system/request-outcome.ts';
+import { createIfAbsent, getOne, listOf } from '../../../system/kube/requests.ts';
+import { EVENTS, NAMESPACES, NODES, PVCS, STORAGE_CLASSES } from '../../../system/kube/resource-types.ts';
+import { isRejection, orRejection } from '../../../system/request-outcome.ts';
 import type { Log } from '../../../system/runtime/log.ts';
 import { pollUntil } from '../../../system/runtime/poll.ts';
 import { pvcInRecovery } from '../choose/recovery-storage.ts';
-import { createImport, removeImport } from '../fill/create-import.ts';
-import { groupOf, type SnapshotImport } from '../fill/import.ts';
+import { createImport, groupOf, removeImport, type SnapshotImport } from '../fill/import.ts';
 import { withSnapshotSource } from '../fill/pvc-data-sources.ts';
 import { CONTENT, CSI_NODE, GROUP_CONTENT, ownerMetadataFor, type PointOwner, SNAPSHOT } from '../kinds.ts';
-import { discardVolumeOf } from '../persistent-volumes.ts';
-import { requestNode } from './request-node.ts';
-import { MAX_EVENT_MESSAGE_LENGTH, readSnapshotChain, warningsAbout } from './snapshot-chain.ts';
+import { discardVolumeOf, storageClassNamed } from '../persistent-volumes.ts';
+import type { SharedLists } from './shared-lists.ts';
 
 const POLL_INTERVAL = millis(250);
 const NODE_POLL_INTERVAL = millis(2000);
@@ -85,18 +87,23 @@ export async function runSampleRestore(sample: Sample, signal: AbortSignal): Pro
       message: `${recovery.name} has no namespace ${CHECK_NAMESPACE} for a sample restore: install the region chart there`,
     };
   const { owner } = creator;
-  const name = distinctName(
-    `antipode-check-${owner.namespace}-${owner.name}`,
-    [owner.namespace, owner.name],
-    63,
-  );
-  const snapshotImport = importFor(sample, name);
-  if (snapshotImport === undefined) return { kind: 'unknown', message: `${volume.claim} has no snapshot` };
+  const parts = [owner.namespace, owner.name];
+  const name = distinctName(`antipode-check-${parts.join('-')}`, parts, 63);
+  const { snapshot } = volume;
+  if (snapshot === undefined) return { kind: 'unknown', message: `${volume.claim} has no snapshot` };
+  const snapshotImport = {
+    snapshot,
+    content: name,
+    ref: { namespace: CHECK_NAMESPACE, name },
+    marks: ownerMetadataFor(creator, 'check', sample.manifest.name),
+    snapshotClass: sample.classes.get(snapshot.driver),
+    group: groupOf(volume, sample.manifest.volumes ?? []),
+  };
   const transformed = pvcInRecovery(sample.claim, sample.transforms);
   const target = await sampleTargetFor(transformed, sample, signal);
   if (target.kind === 'missing') return { kind: 'unknown', message: `${volume.claim}: ${target.message}` };
-  await removeSample(name, snapshotImport, recovery, signal);
-  if (!(await waitUntilDeleted(name, snapshotImport, sample, signal)))
+  await removeSample(snapshotImport, recovery, signal);
+  if (!(await waitUntilDeleted(snapshotImport, sample, signal)))
     return {
       kind: 'unknown',
       message: `objects from the previous sample restore in ${CHECK_NAMESPACE} are still being deleted`,
@@ -110,21 +117,8 @@ export async function runSampleRestore(sample: Sample, signal: AbortSignal): Pro
     if (!(error instanceof KubeError) || !isRejection(error)) throw error;
     return { kind: 'unknown', message: error.message };
   } finally {
-    if (!signal.aborted) await removeSample(name, snapshotImport, recovery, signal);
+    if (!signal.aborted) await removeSample(snapshotImport, recovery, signal);
   }
-}
-
-function importFor({ manifest, volume, creator, classes }: Sample, name: string): SnapshotImport | undefined {
-  const { snapshot } = volume;
-  if (snapshot === undefined) return undefined;
-  return {
-    snapshot,
-    content: name,
-    ref: { namespace: CHECK_NAMESPACE, name },
-    marks: ownerMetadataFor(creator, 'check', manifest.name),
-    snapshotClass: classes.get(snapshot.driver),
-    group: groupOf(volume, manifest.volumes ?? []),
-  };
 }
 
 /** @param node the node to provision the volume on; undefined unless the class is WaitForFirstConsumer */
@@ -192,20 +186,13 @@ async function waitUntilRestored(
 }
 
 /** Deletes the sample's PVC with its volume, and the imported snapshot objects. @throws KubeError */
-async function removeSample(
-  name: string,
-  snapshotImport: SnapshotImport,
-  recovery: Cluster,
-  signal: AbortSignal,
-): Promise<void> {
-  const key = { namespace: CHECK_NAMESPACE, name };
-  const type = await typeOf(recovery, PVCS, signal);
-  const claim = await getOne(recovery, PVCS, key, signal);
-  if (claim !== undefined && type !== undefined) {
+async function removeSample(imported: SnapshotImport, recovery: Cluster, signal: AbortSignal): Promise<void> {
+  const claim = await getOne(recovery, PVCS, imported.ref, signal);
+  if (claim !== undefined) {
     await discardVolumeOf(claim, recovery, signal);
-    await recovery.remove(type, key, signal);
+    await recovery.remove(PVCS, imported.ref, signal);
   }
-  await removeImport(snapshotImport, recovery, signal);
+  await removeImport(imported, recovery, signal);
 }
 
 /**
@@ -213,14 +200,11 @@ async function removeSample(
  * @returns false on timeout
  */
 async function waitUntilDeleted(
-  name: string,
-  { content, group }: SnapshotImport,
+  { content, group, ref: key }: SnapshotImport,
   { recovery, clock, timeout }: Sample,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const key = { namespace: CHECK_NAMESPACE, name };
-  const since = clock.tick();
-  return pollUntil({ clock, interval: POLL_INTERVAL }, signal, async () => {
+  return pollUntil({ clock, interval: POLL_INTERVAL }, signal, async (waited) => {
     const remaining = await Promise.all([
       getOne(recovery, PVCS, key, signal),
       getOne(recovery, SNAPSHOT, key, signal),
@@ -228,7 +212,7 @@ async function waitUntilDeleted(
       group && getOne(recovery, GROUP_CONTENT, { name: content }, signal),
     ]);
     if (remaining.every((object) => object === undefined)) return true;
-    return between(since, clock.tick()) >= timeout ? false : undefined;
+    return waited >= timeout ? false : undefined;
   });
 }
 
@@ -254,18 +238,15 @@ async function sampleTargetFor(
   if (storageClass.kind === 'missing') return storageClass;
   if (!waitsForConsumer(storageClass.object)) return { kind: 'placed', node: undefined };
   const isScaledToZero = (await listOf(recovery, NODES, {}, signal)).length === 0;
-  if (isScaledToZero) {
-    try {
-      // Long enough for the node to start and the volume to be provisioned.
-      await requestNode(millis(2 * timeout), recovery, signal);
-    } catch (error) {
-      if (!(error instanceof KubeError) || !isRejection(error)) throw error;
-      return {
-        kind: 'missing',
-        message: `${recovery.name} has no nodes, and none could be requested: ${error.message}`,
-      };
-    }
-  }
+  // Long enough for the node to start and the volume to be provisioned.
+  const error = isScaledToZero
+    ? await orRejection(requestNode(millis(2 * timeout), recovery, signal))
+    : undefined;
+  if (error !== undefined)
+    return {
+      kind: 'missing',
+      message: `${recovery.name} has no nodes, and none could be requested: ${error.message}`,
+    };
   const since = clock.tick();
   return pollUntil<SampleTarget>({ clock, interval: NODE_POLL_INTERVAL }, signal, async () => {
     const [nodes, csiNodes] = await Promise.all([
@@ -276,4 +257,114 @@ async function sampleTargetFor(
     if (node.kind === 'node') return { kind: 'placed', node: node.name };
     return isScaledToZero && between(since, clock.tick()) < timeout ? undefined : node;
   });
+}
+
+/** The Pod only has to be scheduled, so it does not matter whether the region can pull this. */
+const IMAGE = 'registry.k8s.io/pause:3.10';
+
+/**
+ * Makes the autoscaler of a cluster without nodes add one, because a sample restore has no Pod that would.
+ * Creates a Job that occupies a node, and that Kubernetes deletes after `duration`. @throws KubeError
+ */
+function requestNode(duration: Millis, cluster: Cluster, signal: AbortSignal): Promise<void> {
+  const container = {
+    name: 'pause',
+    image: IMAGE,
+    resources: { requests: { cpu: '10m', memory: '16Mi' }, limits: { memory: '16Mi' } },
+    securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } },
+  };
+  const template = {
+    metadata: { labels: { [NODE_REQUEST_LABEL]: 'true' } },
+    spec: {
+      restartPolicy: 'Never',
+      automountServiceAccountToken: false,
+      securityContext: { runAsNonRoot: true, seccompProfile: { type: 'RuntimeDefault' } },
+      containers: [container],
+    },
+  };
+  const job = {
+    apiVersion: 'batch/v1',
+    kind: 'Job',
+    metadata: { namespace: CHECK_NAMESPACE, name: 'antipode-node-request' },
+    spec: { activeDeadlineSeconds: Math.ceil(duration / 1000), ttlSecondsAfterFinished: 0, template },
+  };
+  return createIfAbsent(job, cluster, signal);
+}
+
+// Reads the objects that show whether a PVC has its data: the PVC, its VolumeSnapshot and content, its StorageClass
+// and Events. It reads them either fresh for one PVC, or from a few shared lists for many.
+
+/** Event messages are truncated to this length, because some drivers write very long ones. */
+const MAX_EVENT_MESSAGE_LENGTH = 500;
+
+/** @param pvc the PVC in the recovery region. @throws KubeError */
+export async function readSnapshotChain(
+  pvc: KubeObject,
+  expected: ExpectedSnapshot,
+  target: Cluster,
+  signal: AbortSignal,
+): Promise<SnapshotChain> {
+  const { namespace = '' } = pvc.metadata;
+  const snapshot = await getOne(target, SNAPSHOT, { namespace, name: expected.snapshot }, signal);
+  const content = await getOne(target, CONTENT, { name: expected.content }, signal);
+  const isBound = textAt(pvc, 'status', 'phase') === 'Bound';
+  const [storageClass, warnings] = isBound
+    ? [undefined, []]
+    : await Promise.all([
+        storageClassNamed(className(pvc), target, signal),
+        warningsAbout(pvc, target, signal),
+      ]);
+  return chain(pvc, snapshot, content, storageClass, warnings);
+}
+
+/**
+ * Reads the chain of an unbound PVC from the shared lists, which may be slightly stale.
+ * @param contents label selector for the recovery point's contents
+ * @returns undefined if the PVC does not exist or is bound
+ * @throws KubeError
+ */
+export async function readUnboundChain(
+  { namespace, name }: { readonly namespace: string; readonly name: string },
+  expected: ExpectedSnapshot,
+  contents: string,
+  lists: SharedLists,
+  signal: AbortSignal,
+): Promise<SnapshotChain | undefined> {
+  const pvc = (await lists.list(PVCS, { namespace }, signal)).get(keyText({ namespace, name }));
+  if (pvc === undefined || textAt(pvc, 'status', 'phase') === 'Bound') return undefined;
+  const [snapshots, imported, classes, events] = await Promise.all([
+    lists.list(SNAPSHOT, { namespace }, signal),
+    lists.list(CONTENT, { labelSelector: contents }, signal),
+    lists.list(STORAGE_CLASSES, {}, signal),
+    lists.list(EVENTS, { namespace, fieldSelector: WARNINGS }, signal),
+  ]);
+  const snapshot = snapshots.get(keyText({ namespace, name: expected.snapshot }));
+  const warnings = eventsFor(pvc, [...events.values()]);
+  return chain(pvc, snapshot, imported.get(expected.content), classes.get(className(pvc)), warnings);
+}
+
+function chain(
+  pvc: KubeObject,
+  snapshot: KubeObject | undefined,
+  content: KubeObject | undefined,
+  storageClass: KubeObject | undefined,
+  warnings: readonly KubeObject[],
+): SnapshotChain {
+  const lastWarning = textAt(warnings.at(-1), 'message')?.slice(0, MAX_EVENT_MESSAGE_LENGTH);
+  return { pvc, snapshot, content, waitsForConsumer: waitsForConsumer(storageClass), lastWarning };
+}
+
+const className = (pvc: KubeObject): string => storageClassOf(pvc)?.name ?? '';
+
+const WARNINGS = 'involvedObject.kind=PersistentVolumeClaim,type=Warning';
+
+/** Lists a PVC's Warning Events, oldest first. Provisioning errors appear only there. @throws KubeError */
+async function warningsAbout(
+  pvc: KubeObject,
+  target: Cluster,
+  signal: AbortSignal,
+): Promise<readonly KubeObject[]> {
+  const { namespace = '', name } = pvc.metadata;
+  const fieldSelector = `${WARNINGS},involvedObject.name=${name}`;
+  return eventsFor(pvc, await listOf(target, EVENTS, { namespace, fieldSelector }, signal));
 }

@@ -8,11 +8,6 @@ import type { PointVolume } from '../../../domain/objects/point-format/point.ts'
 import type { ScenarioName } from '../../scenario.ts';
 import type { SampleResult } from './sample-restore.ts';
 
-/** A sample briefly costs a whole volume in the recovery region. */
-const SAMPLE_INTERVAL = minutes(60);
-/** An inconclusive sample may have used up its whole timeout, so it is not repeated for every capture. */
-const INCONCLUSIVE_RETRY_INTERVAL = minutes(10);
-
 /** Samples are kept apart for each recovery region, method and driver of a scenario. */
 export const sampleKey = (
   { namespace, name }: ScenarioName,
@@ -42,7 +37,7 @@ export function createSampleSchedule(clock: Pick<Clock, 'tick'>): SampleSchedule
     due: (key) => {
       const last = known.get(key);
       if (last === undefined) return 0;
-      return between(last.at, clock.tick()) < intervalAfter(last.result) ? undefined : last.round;
+      return between(last.at, clock.tick()) < INTERVAL_AFTER[last.result.kind] ? undefined : last.round;
     },
     ended: (key, sampled) => {
       const { round, result } = known.get(key) ?? { round: 0, result: undefined };
@@ -61,14 +56,11 @@ export function createSampleSchedule(clock: Pick<Clock, 'tick'>): SampleSchedule
   };
 }
 
-/** No recovery point counts while a failure is in effect, so the next one is sampled at once to detect a fix. */
-function intervalAfter({ kind }: SampleResult): Millis {
-  switch (kind) {
-    case 'filled':
-      return SAMPLE_INTERVAL;
-    case 'unknown':
-      return INCONCLUSIVE_RETRY_INTERVAL;
-    case 'failed':
-      return millis(0);
-  }
-}
+const INTERVAL_AFTER: Readonly<Record<SampleResult['kind'], Millis>> = {
+  // A sample briefly costs a whole volume in the recovery region.
+  filled: minutes(60),
+  // It may have used up its whole timeout, so it is not repeated for every capture.
+  unknown: minutes(10),
+  // No recovery point counts while a failure is in effect, so the next one is sampled at once to detect a fix.
+  failed: millis(0),
+};

@@ -14,27 +14,11 @@ import type { Cluster } from '../../../system/kube/cluster.ts';
 import { keyText } from '../../../system/kube/controller/reconciler.ts';
 import { getOne } from '../../../system/kube/requests.ts';
 import { PERSISTENT_VOLUMES, PVCS } from '../../../system/kube/resource-types.ts';
-import { inParallel } from '../../../system/runtime/parallel.ts';
 import { predictVolumeBinding } from '../place/predict-binding.ts';
 import type { VerificationTarget } from './shared-lists.ts';
 
-const CONCURRENCY = 16;
-
-/** @param keys refKeys of the PVCs without data in the recovery point. @throws KubeError */
-export async function checkUncopiedPvcs(
-  manifest: PointManifest,
-  keys: readonly string[],
-  context: VerificationTarget,
-  signal: AbortSignal,
-): Promise<readonly (readonly [string, PvcDataState])[]> {
-  const results = await inParallel(keys, CONCURRENCY, async (key) => {
-    const dataState = await checkPvc(manifest, key, context, signal);
-    return dataState === undefined ? [] : [[key, dataState] as const];
-  });
-  return results.flat();
-}
-
-async function checkPvc(
+/** @param key the refKey of a PVC without data in the recovery point. @throws KubeError */
+export async function checkUncopiedPvc(
   manifest: PointManifest,
   key: string,
   { target, lists }: VerificationTarget,

@@ -7,19 +7,14 @@ import { snapshotTimeoutOf } from '../../../domain/data/volumes/snapshots.ts';
 import type { PointVolume } from '../../../domain/objects/point-format/point.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { getOne, listOf } from '../../../system/kube/requests.ts';
+import { unlessUnreachable } from '../choose/recovery-storage.ts';
 import { removeVerificationLeftovers } from '../clean/verification-leftovers.ts';
 import { findUnreadableSnapshots, importForCheck, snapshotClassesByDriver } from '../fill/import.ts';
 import { CONTENT, type PointOwner, pointOf, SNAPSHOT, selectorOf } from '../kinds.ts';
 import { type Confirmation, confirmation, type VerifyContext } from '../methods/method.ts';
 import { handleOf } from '../snapshot/snapshots.ts';
-import {
-  pickSampleVolume,
-  runLoggedSampleRestore,
-  type Sample,
-  type SampleResult,
-} from './sample-restore.ts';
+import { pickSampleVolume, runLoggedSampleRestore } from './sample-restore.ts';
 import { sampleKey } from './sample-schedule.ts';
-import { unlessUnreachable } from './unless-unreachable.ts';
 
 /** @throws KubeError when the recovery region refuses a request */
 export async function verifySnapshots(
@@ -43,7 +38,7 @@ async function verifyIn(
   deps: VerifyContext,
   signal: AbortSignal,
 ): Promise<Confirmation> {
-  const { manifest, spec, clock, creator } = deps;
+  const { manifest, spec, clock, creator, samples, log } = deps;
   const { name } = manifest;
   const [cleanupError] = await removeVerificationLeftovers(creator, () => false, recovery, signal);
   if (cleanupError !== undefined) throw cleanupError;
@@ -61,40 +56,24 @@ async function verifyIn(
   });
   const problems = [...unread, ...(await missingImages(copied, name, creator, recovery, signal))];
   if (problems.length > 0) return confirmation(problems);
-  const sampling = { manifest, recovery, classes, timeout, transforms: spec.replication.transforms };
+  const { transforms } = spec.replication;
+  const sampling = { manifest, recovery, classes, timeout, transforms, creator, clock };
   const keyOf = (volume: PointVolume): string => sampleKey(creator.owner, recovery.name, volume);
   const outcome: Record<keyof Confirmation, string[]> = { problems: [], warnings: [], restored: [] };
   // A successful restore with one driver proves nothing about another.
   for (const key of new Set(copied.map(keyOf))) {
-    const volumes = copied.filter((volume) => keyOf(volume) === key);
-    const result = await sampleIfDue(key, volumes, sampling, deps, signal);
+    const volumes = copied.filter((one) => keyOf(one) === key);
+    const round = samples.due(key);
+    const volume = pickSampleVolume(volumes, round ?? 0);
+    const pvc = volume && deps.claim(volume.claim);
+    if (round !== undefined && volume !== undefined && pvc !== undefined)
+      samples.ended(key, await runLoggedSampleRestore({ ...sampling, volume, claim: pvc }, log, signal));
+    const result = samples.result(key);
     if (result?.kind === 'failed') outcome.problems.push(result.message);
     if (result?.kind === 'unknown') outcome.warnings.push(`${SAMPLE_INCONCLUSIVE}: ${result.message}`);
     if (result?.kind === 'filled') outcome.restored.push(...volumes.map(({ claim }) => claim));
   }
   return outcome;
-}
-
-type Sampling = Pick<Sample, 'manifest' | 'recovery' | 'classes' | 'timeout' | 'transforms'>;
-
-/** Runs a sample restore if one is due. @returns the result that is currently in effect */
-async function sampleIfDue(
-  key: string,
-  volumes: readonly PointVolume[],
-  sampling: Sampling,
-  deps: VerifyContext,
-  signal: AbortSignal,
-): Promise<SampleResult | undefined> {
-  const { samples, creator, clock, log } = deps;
-  const round = samples.due(key);
-  const volume = pickSampleVolume(volumes, round ?? 0);
-  const claim = volume && deps.claim(volume.claim);
-  if (round !== undefined && volume !== undefined && claim !== undefined)
-    samples.ended(
-      key,
-      await runLoggedSampleRestore({ ...sampling, volume, claim, creator, clock }, log, signal),
-    );
-  return samples.result(key);
 }
 
 const SAMPLE_INCONCLUSIVE = 'could not verify that a volume can be restored from its snapshots';
@@ -111,12 +90,8 @@ async function missingImages(
   signal: AbortSignal,
 ): Promise<readonly string[]> {
   if (copied.every(({ image }) => image === undefined)) return [];
-  const contents = await listOf(
-    recovery,
-    CONTENT,
-    { labelSelector: selectorOf(creator, 'point', point) },
-    signal,
-  );
+  const labelSelector = selectorOf(creator, 'point', point);
+  const contents = await listOf(recovery, CONTENT, { labelSelector }, signal);
   const kept = new Set(contents.filter((content) => pointOf(content, creator) === point).map(handleOf));
   const outcome = await Promise.all(
     copied.map(async ({ claim, image, snapshot }) => {

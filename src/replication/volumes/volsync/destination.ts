@@ -2,15 +2,15 @@
  * Sets up the ReplicationDestination for one sync of a PVC and waits until it listens. This is the slow part before
  * a sync can start, and it does not need a frozen application.
  */
-
 import { type Fields, fieldsAt } from '../../../api/fields.ts';
-import type { KubeObject } from '../../../api/object.ts';
+import { type KubeObject, objectKey } from '../../../api/object.ts';
 import { FIELD_MANAGER, isOurs } from '../../../api/ownership.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
-import { between, type Clock, type Millis, millis, type Tick } from '../../../domain/base/time.ts';
+import { between, type Clock, type Millis, type Tick } from '../../../domain/base/time.ts';
 import {
   buildReplicationDestination,
   type Connection,
+  canStartSync,
   connectionOf,
   hasPrivilegedMovers,
   moverSecurityContextFor,
@@ -18,19 +18,94 @@ import {
 } from '../../../domain/data/volumes/volsync.ts';
 import { REPLICATION_DESTINATION, REPLICATION_SOURCE } from '../../../domain/objects/method-kinds.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
-import { createIfAbsent } from '../../../system/kube/create-if-absent.ts';
-import { getOne, listOf, typeOf } from '../../../system/kube/requests.ts';
-import { NAMESPACES, PODS } from '../../../system/kube/resource-types.ts';
+import { createIfAbsent, getOne, type KindName, listOf, removeNamed } from '../../../system/kube/requests.ts';
+import {
+  JOBS,
+  NAMESPACES,
+  PODS,
+  PVCS,
+  SECRETS,
+  SERVICE_ACCOUNTS,
+  SERVICES,
+} from '../../../system/kube/resource-types.ts';
 import { pollUntil } from '../../../system/runtime/poll.ts';
 import type { Regions } from '../../engine.ts';
-import { classesOf } from '../choose/driver-class.ts';
 import { pvcInRecovery } from '../choose/recovery-storage.ts';
-import { ownerMetadataFor, type PointOwner, SNAPSHOT_CLASS } from '../kinds.ts';
+import { classesOf } from '../choose/snapshot-class.ts';
+import { ownerMetadataFor, type PointOwner, pointOf, SNAPSHOT, SNAPSHOT_CLASS } from '../kinds.ts';
 import { orRefusal } from '../methods/method.ts';
-import { type Key, replicationSourceKey } from './kinds.ts';
-import { clearStaleSync, type Ends } from './stale-sync.ts';
+import { type Key, POLL_INTERVAL, replicationSourceKey } from './kinds.ts';
 
-const POLL_INTERVAL = millis(500);
+/** Kinds that VolSync creates for each end. The next sync uses the same names and would pick up stale objects. */
+const OWNED_KINDS: readonly KindName[] = [SNAPSHOT, PVCS, SECRETS, SERVICES, SERVICE_ACCOUNTS, JOBS];
+
+/** A ReplicationSource or a ReplicationDestination. */
+export interface End {
+  readonly cluster: Cluster;
+  readonly kind: KindName;
+  readonly key: { readonly namespace: string; readonly name: string };
+}
+
+export interface Waiting {
+  readonly clock: Pick<Clock, 'tick' | 'sleep'>;
+  readonly since: Tick;
+  readonly timeout: Millis;
+}
+
+/** The two ends of one PVC's sync. */
+type Ends = readonly [origin: End, destination: End];
+
+/**
+ * Removes an earlier sync of a PVC that never finished because it failed or its capture was killed. VolSync would
+ * otherwise complete it with the old data and report it under the new trigger.
+ * @returns why no new sync can be requested; undefined once both ends are idle, or deleted with all they owned
+ * @throws KubeError
+ */
+async function clearStaleSync(
+  ends: Ends,
+  creator: PointOwner,
+  { clock, since, timeout }: Waiting,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const existing = await Promise.all([readEnd(ends[0], signal), readEnd(ends[1], signal)]);
+  if (canStartSync(...existing)) return undefined;
+  const foreign = existing.find((object) => object !== undefined && pointOf(object, creator) === undefined);
+  if (foreign !== undefined)
+    return `${objectKey(foreign)} already copies it for another scenario or store, and only one copy can run at a time`;
+  await Promise.all(ends.map(({ cluster, kind, key }) => removeNamed(cluster, kind, key, signal)));
+  const remaining = await pollUntil({ clock, interval: POLL_INTERVAL }, signal, async () => {
+    const left = await Promise.all(
+      ends.map((end, index) => remainingObjects(end, existing[index]?.metadata.uid, signal)),
+    );
+    const keys = left.flat();
+    return keys.length === 0 || between(since, clock.tick()) >= timeout ? keys : undefined;
+  });
+  const [first] = remaining;
+  return first === undefined
+    ? undefined
+    : `an unfinished earlier VolSync sync is being deleted, but ${first} still exists`;
+}
+
+const readEnd = ({ cluster, kind, key }: End, signal: AbortSignal) => getOne(cluster, kind, key, signal);
+
+/** Returns the keys of the end and the objects it owns. It does not own recovery point images; see `keepImage`. */
+async function remainingObjects(
+  syncEnd: End,
+  uid: string | undefined,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const end = await readEnd(syncEnd, signal);
+  const { cluster, key } = syncEnd;
+  const { namespace } = key;
+  const candidates = await Promise.all(
+    OWNED_KINDS.map((kind) => listOf(cluster, kind, { namespace }, signal)),
+  );
+  const owned = candidates
+    .flat()
+    .filter(({ metadata: { ownerReferences = [] } }) => ownerReferences.some((owner) => owner.uid === uid));
+  return [...(end === undefined ? [] : [end]), ...owned].map(objectKey);
+}
+
 export const APPLY = { fieldManager: FIELD_MANAGER, force: true };
 
 export interface PvcToSync {
@@ -69,7 +144,7 @@ export function prepareDestination(
   since: Tick,
   signal: AbortSignal,
 ): Promise<Listening | string> {
-  const { point, spec, creator, regions } = request;
+  const { point, spec, creator, regions, clock, timeout } = request;
   const sourceKey = replicationSourceKey(claim);
   const transformed = pvcInRecovery(claim, spec.replication.transforms);
   const destinationKey = { ...sourceKey, namespace: transformed.metadata.namespace ?? sourceKey.namespace };
@@ -96,9 +171,14 @@ export function prepareDestination(
       service,
     });
     await recovery.apply(destination, APPLY, signal);
-    const connection = await untilListening(destinationKey, recovery, request, since, signal);
-    if (connection !== undefined) return { destinationKey, connection, user: mover.user };
-    return `VolSync in ${recovery.name} has not published an address: check that VolSync is running, and check the Service of ReplicationDestination ${destinationKey.namespace}/${destinationKey.name}`;
+    return pollUntil<Listening | string>({ clock, interval: POLL_INTERVAL }, signal, async () => {
+      const connection = connectionOf(
+        await getOne(recovery, REPLICATION_DESTINATION, destinationKey, signal),
+      );
+      if (connection !== undefined) return { destinationKey, connection, user: mover.user };
+      if (between(since, clock.tick()) < timeout) return undefined;
+      return `VolSync in ${recovery.name} has not published an address: check that VolSync is running, and check the Service of ReplicationDestination ${destinationKey.namespace}/${destinationKey.name}`;
+    });
   });
 }
 
@@ -138,23 +218,7 @@ async function ensureNamespace(
     return;
   }
   if (!isPrivileged || hasPrivilegedMovers(existing) || !isOurs(existing, creator.owner)) return;
-  const type = await typeOf(recovery, NAMESPACES, signal);
-  if (type !== undefined) await recovery.mergePatch(type, { name }, { metadata: { annotations } }, signal);
-}
-
-async function untilListening(
-  destinationKey: Key,
-  recovery: Cluster,
-  { clock, timeout }: SyncRequest,
-  since: Tick,
-  signal: AbortSignal,
-): Promise<Connection | undefined> {
-  const { connection } = await pollUntil({ clock, interval: POLL_INTERVAL }, signal, async () => {
-    const current = connectionOf(await getOne(recovery, REPLICATION_DESTINATION, destinationKey, signal));
-    const isDone = current !== undefined || between(since, clock.tick()) >= timeout;
-    return isDone ? { connection: current } : undefined;
-  });
-  return connection;
+  await recovery.mergePatch(NAMESPACES, { name }, { metadata: { annotations } }, signal);
 }
 
 interface VolSyncMoverUser {

@@ -2,11 +2,12 @@
 
 import type { KubeObject } from '../../../api/object.ts';
 import { boundedName } from '../../../api/ownership.ts';
+import { millis } from '../../../domain/base/time.ts';
 import { VOLSYNC_API } from '../../../domain/objects/kinds.ts';
 import { REPLICATION_DESTINATION, REPLICATION_SOURCE } from '../../../domain/objects/method-kinds.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { isServedNow, typeOf } from '../../../system/kube/requests.ts';
-import { DRY_RUN_NAME, mayCreate } from '../choose/permission-check.ts';
+import { DRY_RUN_NAME, mayCreate } from '../kinds.ts';
 
 const NAME_LIMIT = 63;
 
@@ -59,3 +60,5 @@ export async function volSyncProblem(
 
 const namesOf = (ends: readonly { readonly cluster: Cluster }[]): string =>
   ends.map(({ cluster }) => cluster.name).join(' and ');
+
+export const POLL_INTERVAL = millis(500);

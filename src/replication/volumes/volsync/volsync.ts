@@ -3,16 +3,19 @@
  * recovery point is one sync, whose image is kept for that point.
  */
 
+import { definedFields, textAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import { type Instant, toRfc3339 } from '../../../domain/base/time.ts';
-import { buildReplicationSource } from '../../../domain/data/volumes/volsync.ts';
+import { buildReplicationSource, KEEP_IMAGE_LABEL } from '../../../domain/data/volumes/volsync.ts';
 import type { PointVolume } from '../../../domain/objects/point-format/point.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
-import { getOne } from '../../../system/kube/requests.ts';
+import { getOne, MAX_PARALLEL_REQUESTS, patchNamed } from '../../../system/kube/requests.ts';
 import { SECRETS } from '../../../system/kube/resource-types.ts';
 import { inParallel } from '../../../system/runtime/parallel.ts';
-import { ownerMetadataFor } from '../kinds.ts';
+import { CONTENT, modeOf, ownerMetadataFor, SNAPSHOT } from '../kinds.ts';
 import { orRefusal } from '../methods/method.ts';
+import { retainContents, takenOf } from '../snapshot/snapshots.ts';
+import { waitForSnapshots } from '../snapshot/wait-for-snapshots.ts';
 import {
   APPLY,
   type Listening,
@@ -21,12 +24,8 @@ import {
   type SyncRequest,
   snapshotClassIn,
 } from './destination.ts';
-import { imageVolume, keepImage } from './image.ts';
 import { type Key, replicationSourceKey } from './kinds.ts';
-import { sourceSnapshotsOf, waitForSourceSnapshots } from './source-snapshots.ts';
-import { type SyncEnds, waitForSync } from './wait-for-sync.ts';
-
-const CONCURRENCY = 8;
+import { type SyncEnds, sourceSnapshotsOf, waitForSourceSnapshots, waitForSync } from './wait-for-sync.ts';
 
 export interface ReadySyncs {
   /** By PVC, why it cannot be copied. */
@@ -53,7 +52,7 @@ export async function prepareSyncs(
   const { recovery } = regions;
   if (claims.length === 0 || recovery === undefined) return undefined;
   const since = clock.tick();
-  const ready = await inParallel(claims, CONCURRENCY, async (item) => ({
+  const ready = await inParallel(claims, MAX_PARALLEL_REQUESTS, async (item) => ({
     ...item,
     listening: await prepareDestination(item, recovery, request, since, signal),
     earlierSnapshots: await sourceSnapshotsOf(replicationSourceKey(item.claim), regions.source, signal),
@@ -81,9 +80,9 @@ async function startSyncs(
   request: SyncRequest,
   signal: AbortSignal,
 ): Promise<Syncs> {
-  const { regions, clock, point } = request;
+  const { regions, clock } = request;
   const [at, since] = [clock.now(), clock.tick()];
-  const started = await inParallel(ready, CONCURRENCY, async (item) => ({
+  const started = await inParallel(ready, MAX_PARALLEL_REQUESTS, async (item) => ({
     ...item,
     begun: await start(item, recovery, request, signal),
   }));
@@ -97,15 +96,13 @@ async function startSyncs(
         if (typeof begun === 'string') return begun;
         const image = await waitForSync(begun, recovery, request, since, finishSignal);
         if (image.kind === 'failed') return image.message;
-        const { creator } = request;
         const kept = { namespace: begun.destinationKey.namespace, name: image.name };
-        await keepImage(kept, point, creator, recovery, finishSignal);
-        const fields = await imageVolume(claim, kept, recovery, request, finishSignal);
+        const fields = await keepImage(claim, kept, recovery, request, finishSignal);
         if (typeof fields === 'string') return fields;
         return { claim: objectKey(claim), strategy: 'VolSync', reason, instant: toRfc3339(at), ...fields };
       };
       const entryOf = async (sync: Started) => [objectKey(sync.claim), await finish(sync)] as const;
-      return new Map(await inParallel(started, CONCURRENCY, entryOf));
+      return new Map(await inParallel(started, MAX_PARALLEL_REQUESTS, entryOf));
     },
   };
 }
@@ -128,11 +125,8 @@ async function start(
       (await snapshotClassIn(regions.source, drivers.source, spec, signal));
     const options = { user, snapshotClass };
     const input = { claim: claim.metadata.name, trigger: point, metadata, connection, keySecret, options };
-    const applied = await regions.source.apply(
-      buildReplicationSource({ ...sourceKey, ...input }),
-      APPLY,
-      signal,
-    );
+    const origin = buildReplicationSource({ ...sourceKey, ...input });
+    const applied = await regions.source.apply(origin, APPLY, signal);
     const key = { namespace: destinationKey.namespace, name: connection.keySecret };
     await copyTlsKey(key, applied, recovery, regions.source, signal);
     return { sourceKey, destinationKey };
@@ -155,4 +149,45 @@ async function copyTlsKey(
   const metadata = { namespace, name, ownerReferences };
   const copy = { apiVersion: 'v1', kind: SECRETS.kind, metadata, data: secret['data'] };
   await source.apply(copy, APPLY, signal);
+}
+
+/**
+ * Retains the image that a VolSync sync produces: a VolumeSnapshot in the recovery region, kept as long as its
+ * recovery point exists. PVCs are restored from its storage snapshot by handle, in any namespace, like any other
+ * snapshot. The storage snapshot must therefore survive even if the VolumeSnapshot is deleted with its namespace.
+ * Labels an image for the recovery point and detaches it from its ReplicationDestination. Once it is ready, sets its
+ * content to Retain.
+ * @param pvc the PVC in the source region
+ * @returns the image's fields for the recovery point, or why it is unusable
+ * @throws KubeError
+ */
+async function keepImage(
+  pvc: KubeObject,
+  { namespace, name }: Key,
+  recovery: Cluster,
+  { point, creator, clock, timeout }: SyncRequest,
+  signal: AbortSignal,
+): Promise<Pick<PointVolume, 'image' | 'snapshot'> | string> {
+  const { labels, annotations } = ownerMetadataFor(creator, 'point', point);
+  const metadata = { labels: { ...labels, [KEEP_IMAGE_LABEL]: 'true' }, annotations, ownerReferences: null };
+  await patchNamed(recovery, SNAPSHOT, { namespace, name }, { metadata }, signal);
+  const key = objectKey(pvc);
+  const read = async (readSignal: AbortSignal) => {
+    const object = await getOne(recovery, SNAPSHOT, { namespace, name }, readSignal);
+    return new Map(object === undefined ? [] : [[key, object] as const]);
+  };
+  const wait = { read, keys: [key], milestone: 'ready', since: clock.tick(), timeout, clock } as const;
+  const { reached, problems } = await waitForSnapshots(wait, signal);
+  const [problem, snapshot] = [problems.get(key), reached.get(key)];
+  if (snapshot === undefined) return `the VolSync image is unusable: ${problem ?? 'it no longer exists'}`;
+  const bound = textAt(snapshot, 'status', 'boundVolumeSnapshotContentName');
+  const content = bound === undefined ? undefined : await getOne(recovery, CONTENT, { name: bound }, signal);
+  const taken = content && takenOf(key, snapshot, content);
+  const driver = textAt(content, 'spec', 'driver');
+  if (taken === undefined || driver === undefined) return 'the VolSync image has no snapshot handle';
+  await retainContents([taken], point, creator, recovery, signal);
+  const { handle, restoreSize } = taken;
+  const image = `${namespace}/${name}`;
+  const snapshotFields = { driver, handle, name: image, ...definedFields({ restoreSize }) };
+  return { image, snapshot: { ...snapshotFields, sourceVolumeMode: modeOf(pvc) } };
 }

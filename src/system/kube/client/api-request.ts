@@ -1,7 +1,12 @@
-/** The request and response types of the transport. */
+/** The requests and responses of the transport, and their HTTP form. */
 import type { Dispatcher } from 'undici';
+import { FIELD_MANAGER } from '../../../api/ownership.ts';
 import type { Millis } from '../../../domain/base/time.ts';
+import { orAborted } from '../../runtime/deadline.ts';
 import type { Releasing } from '../cluster.ts';
+import type { Authenticated, HttpRequest, HttpResponse } from './connection-pool.ts';
+import type { Connection, RequestHeaders } from './kubeconfig.ts';
+import type { CallContext } from './status-error.ts';
 
 /** Whether a request may be resent when it is unknown if the server processed it. */
 export type Repeatable = 'repeatable' | 'once';
@@ -39,3 +44,39 @@ export type ApiResponse =
   | { readonly kind: 'ok'; readonly text: string }
   /** A GET or DELETE returned 404 because the named object is missing, while its kind and path exist. */
   | { readonly kind: 'object-missing' };
+
+// Converts an ApiRequest to an HTTP request, and to the context for error messages.
+
+/**
+ * undici honours the signal only once a request has a connection. This also rejects while the request is waiting for
+ * one; the request is then never sent.
+ */
+export const startHttp = ({ send }: Authenticated, request: HttpRequest): Promise<HttpResponse> =>
+  orAborted(send(request), request.signal);
+
+export function toHttp(
+  connection: Connection,
+  request: ApiRequest,
+  authentication: RequestHeaders,
+  signal: AbortSignal,
+): HttpRequest {
+  const { origin, pathname } = new URL(connection.server);
+  return {
+    origin,
+    path: `${pathname === '/' ? '' : pathname}${request.path}`,
+    method: request.method,
+    headers: {
+      'user-agent': FIELD_MANAGER,
+      accept: request.accept ?? 'application/json',
+      ...request.headers,
+      ...authentication,
+      ...(request.body === undefined ? {} : { 'content-type': request.body.contentType }),
+    },
+    body: request.body?.text ?? null,
+    signal,
+  };
+}
+
+export function contextOf(cluster: string, { verb, kind, name }: ApiRequest): CallContext {
+  return name === undefined ? { cluster, verb, kind } : { cluster, verb, kind, name };
+}

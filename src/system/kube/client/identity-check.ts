@@ -3,13 +3,12 @@
  * kubeconfig can be replaced and an address reassigned at any moment, so a health check would notice too late.
  */
 
-import { textAt } from '../../../api/fields.ts';
+import { definedFields, textAt } from '../../../api/fields.ts';
 import { between, type Clock, seconds, type Tick } from '../../../domain/base/time.ts';
 import { describeWrongCluster } from '../../../domain/executions/health/cluster-identity.ts';
 import { orAborted } from '../../runtime/deadline.ts';
 import { KubeError } from '../errors.ts';
-import type { ApiRequest, ApiResponse } from './api-request.ts';
-import { contextOf } from './http-request.ts';
+import { type ApiRequest, type ApiResponse, contextOf } from './api-request.ts';
 import { malformed } from './status-error.ts';
 import { parseFields } from './wire.ts';
 
@@ -66,23 +65,21 @@ export function createIdentityCheck({ cluster, clock, knownUid, call }: Identity
 }
 
 /** It fails as `request` would have, and takes no connection from the calls that are waiting for it. */
-const identityRequest = ({
+function identityRequest({
   verb,
   kind,
   name,
   attempts,
   deadline,
-  retriesServerError = false,
-}: ApiRequest): ApiRequest => ({
-  verb,
-  kind,
-  ...(name !== undefined && { name }),
-  ...(deadline !== undefined && { deadline }),
-  attempts,
   retriesServerError,
-  method: 'GET',
-  path: IDENTITY_PATH,
-  repeat: 'repeatable',
-  isUrgent: true,
-  isUnchecked: true,
-});
+}: ApiRequest): ApiRequest {
+  const like = { verb, kind, attempts, ...definedFields({ name, deadline, retriesServerError }) };
+  return {
+    ...like,
+    method: 'GET',
+    path: IDENTITY_PATH,
+    repeat: 'repeatable',
+    isUrgent: true,
+    isUnchecked: true,
+  };
+}

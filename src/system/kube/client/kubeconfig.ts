@@ -11,8 +11,12 @@ import { arrayAt, at, type Fields, fieldsAt, isFields, textAt, textsAt } from '.
 import { parseYaml } from '../../../api/kubernetes-yaml.ts';
 import { PROXY_URL_FORMS, parseProxyUrl } from '../../../domain/base/proxy.ts';
 import type { Instant } from '../../../domain/base/time.ts';
-import { checkCertificates, type Validity } from './certificates.ts';
-import { type CredentialsExpiry, credentialsExpiry } from './credentials-expiry.ts';
+import {
+  type CredentialsExpiry,
+  checkCertificates,
+  credentialsExpiry,
+  type Validity,
+} from './certificates.ts';
 
 /** The address and credentials of one cluster, validated as far as possible without connecting. */
 export interface Connection {

@@ -21,7 +21,7 @@ import { createSlots, type Slots } from '../../runtime/slots.ts';
 import { NotLeadingError } from '../controller/leader-election.ts';
 import { KubeError } from '../errors.ts';
 import type { ClientObserver } from '../observers.ts';
-import type { ApiRequest, ApiResponse } from './api-request.ts';
+import { type ApiRequest, type ApiResponse, contextOf, startHttp, toHttp } from './api-request.ts';
 import {
   type ConnectionPool,
   MAX_CONNECTIONS,
@@ -29,7 +29,6 @@ import {
   type OpenPool,
   type PoolKind,
 } from './connection-pool.ts';
-import { contextOf, startHttp, toHttp } from './http-request.ts';
 import { createIdentityCheck, type IdentityCheck } from './identity-check.ts';
 import type { Connection } from './kubeconfig.ts';
 import { ProxyError } from './proxy-error.ts';

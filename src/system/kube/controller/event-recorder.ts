@@ -130,7 +130,8 @@ async function write(recorder: Recorder, pending: PendingEvent, signal: AbortSig
 
 function eventOf({ clock, identity }: EventRecorderDeps, pending: PendingEvent): KubeObject {
   const { regarding, type, reason, message } = pending;
-  const { name, namespace, uid, resourceVersion } = regarding.metadata;
+  const { apiVersion, kind, metadata } = regarding;
+  const { name, namespace, uid, resourceVersion } = metadata;
   const now = wholeSeconds(clock);
   const suffix = createHash('sha256').update(`${pending.key} ${clock.now()}`).digest('hex').slice(0, 16);
   const eventNamespace = namespace ?? NAMESPACE_OF_CLUSTER_SCOPED;
@@ -138,14 +139,7 @@ function eventOf({ clock, identity }: EventRecorderDeps, pending: PendingEvent):
     apiVersion: 'v1',
     kind: 'Event',
     metadata: { namespace: eventNamespace, name: `${name.slice(0, 230)}.${suffix}` },
-    involvedObject: {
-      apiVersion: regarding.apiVersion,
-      kind: regarding.kind,
-      name,
-      namespace,
-      uid,
-      resourceVersion,
-    },
+    involvedObject: { apiVersion, kind, name, namespace, uid, resourceVersion },
     type,
     reason,
     message,
@@ -200,10 +194,7 @@ function truncate(message: string): string {
   const bytes = Buffer.from(message);
   if (bytes.length <= MAX_MESSAGE_BYTES) return message;
   // Truncating inside a character leaves a replacement character, which is removed.
-  return `${bytes
-    .subarray(0, MAX_MESSAGE_BYTES - 3)
-    .toString('utf8')
-    .replace(/\uFFFD+$/u, '')}…`;
+  return `${bytes.toString('utf8', 0, MAX_MESSAGE_BYTES - 3).replace(/\uFFFD+$/u, '')}…`;
 }
 
 /** The API's Time has whole seconds. */

@@ -11,7 +11,7 @@ import {
   type Leadership,
   runAsLeader,
 } from './leader-election.ts';
-import type { LeaseLock, LeaseRecord, ObservedLease } from './lease.ts';
+import type { LeaseLock, LeaseRecord, ObservedLease } from './lease-lock.ts';
 
 type Link = 'up' | 'refusing' | 'hanging' | 'losing-answers';
 

@@ -20,7 +20,7 @@ import {
 import type { Random } from '../../runtime/backoff.ts';
 import { linkAbort, onAbort, orAborted, withDeadline } from '../../runtime/deadline.ts';
 import { describeError, type Log } from '../../runtime/log.ts';
-import type { LeaseLock, ObservedLease } from './lease.ts';
+import type { LeaseLock, ObservedLease } from './lease-lock.ts';
 
 export interface ElectionTiming {
   /** How long others wait after the last renewal they saw. */
@@ -168,7 +168,7 @@ async function campaign(
   signal: AbortSignal,
 ): Promise<Pick<Term, 'lease' | 'since'> | undefined> {
   const { clock, timing, random, log, lock } = deps;
-  const observation: Observation = { version: undefined, at: undefined };
+  const observation: Observation = { version: undefined, at: clock.tick() };
   while (!signal.aborted) {
     try {
       const since = momentOf(clock);
@@ -190,7 +190,7 @@ async function campaign(
 /** The lease version that a candidate last observed, and since when on its own clock. '' means no lease. */
 interface Observation {
   version: string | undefined;
-  at: Tick | undefined;
+  at: Tick;
 }
 
 async function tryToTake(
@@ -203,7 +203,7 @@ async function tryToTake(
   parent?.assertLeaseHeld();
   const version = current?.version ?? '';
   const isFirstRead = observation.version === undefined;
-  if (observation.version !== version || observation.at === undefined) {
+  if (observation.version !== version) {
     observation.version = version;
     observation.at = clock.tick();
   }

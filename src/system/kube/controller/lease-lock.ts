@@ -1,11 +1,11 @@
 /** Stores the leader election record in a coordination.k8s.io Lease. */
-
 import { numberAt, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import {
   fromRfc3339,
   type Instant,
   instant,
+  type Millis,
   seconds,
   toRfc3339,
   toSeconds,
@@ -13,7 +13,36 @@ import {
 import type { Cluster, Urgency } from '../cluster.ts';
 import { KubeError } from '../errors.ts';
 import { LEASES } from '../resource-types.ts';
-import type { LeaseLock, LeaseRecord, ObservedLease } from './lease.ts';
+
+export interface LeaseRecord {
+  /** '' if the lease is not held. */
+  readonly holder: string;
+  readonly leaseDuration: Millis;
+  readonly acquired: Instant;
+  readonly renewed: Instant;
+  readonly transitions: number;
+  /** The name of another lease, without which the holder does no work. */
+  readonly parent?: string;
+}
+
+/** The record as it was read; `version` is opaque and changes with every write. */
+export interface ObservedLease {
+  readonly record: LeaseRecord;
+  readonly version: string;
+}
+
+/** Stores the record. A write succeeds only if the record is unchanged since it was read. */
+export interface LeaseLock {
+  /** For messages. */
+  readonly name: string;
+  read(signal: AbortSignal): Promise<ObservedLease | undefined>;
+  /** Creates the record if `version` is undefined. @returns the stored record, or undefined on a conflict */
+  write(
+    record: LeaseRecord,
+    version: string | undefined,
+    signal: AbortSignal,
+  ): Promise<ObservedLease | undefined>;
+}
 
 /** A renewal that waited behind the controllers' requests would make a busy leader lose its Lease and exit. */
 const URGENT: Urgency = { isUrgent: true };

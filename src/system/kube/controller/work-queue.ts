@@ -65,11 +65,9 @@ export function createWorkQueue(options: QueueOptions): WorkQueue {
   let isShutDown = false;
 
   const dispatch = (): void => {
-    while (takers.length > 0 && ready.size > 0) {
-      const [first] = ready;
+    for (const [key, since] of ready) {
       const taker = takers.shift();
-      if (first === undefined || taker === undefined) return;
-      const [key, since] = first;
+      if (taker === undefined) break;
       ready.delete(key);
       processing.add(key);
       taker({ key, waited: elapsedBetween(since, clock.tick()) });
@@ -86,10 +84,7 @@ export function createWorkQueue(options: QueueOptions): WorkQueue {
   };
   const addAfter = (key: string, delay: Millis): void => {
     if (isShutDown) return;
-    if (delay <= 0) {
-      add(key);
-      return;
-    }
+    if (delay <= 0) return add(key);
     const at = clock.tick() + delay;
     const waiting = delayed.get(key);
     if (waiting !== undefined && waiting.at <= at) return;

@@ -10,9 +10,8 @@ import { instant, laterBy, millis, minutes, seconds } from '../../../domain/base
 import type { RenewableCluster } from '../client/cluster-client.ts';
 import type { Connection } from '../client/kubeconfig.ts';
 import type { Cluster, ClusterAccess, Informer, InformerOptions, ResourceType } from '../cluster.ts';
-import { startRegionClusters } from './region-clusters.ts';
+import { CLOSE_GRACE, startRegionClusters } from './region-clusters.ts';
 import type { LoginSources } from './region-logins.ts';
-import { CLOSE_GRACE } from './retired-clients.ts';
 
 const never = new AbortController().signal;
 const WEST = 'https://west.test:6443';

@@ -8,7 +8,7 @@ import { at, textAt } from '../../../api/fields.ts';
 import { eksCluster, type RegionIdentity, tokenAudience } from '../../../api/region-identities.ts';
 import type { ProxyFor } from '../../../domain/base/proxy.ts';
 import { type Clock, fromRfc3339, instant, minutes, toSeconds } from '../../../domain/base/time.ts';
-import { claimsOf, credentialsExpiry } from '../client/credentials-expiry.ts';
+import { claimsOf, credentialsExpiry } from '../client/certificates.ts';
 import { proxiedHttpsAgent } from '../client/tunnel.ts';
 import type { IssuedToken, IssueToken, TokenRequest } from './region-logins.ts';
 

@@ -6,8 +6,7 @@ import type { Transport } from '../client/transport.ts';
 import type { ResourceType } from '../cluster.ts';
 import { KubeError } from '../errors.ts';
 import { unobservedClient } from '../observers.ts';
-import { startInformer } from './informer.ts';
-import { DEFAULT_INFORMER_TIMING } from './informer-state.ts';
+import { DEFAULT_INFORMER_TIMING, startInformer } from './informer.ts';
 
 const never = new AbortController().signal;
 const PODS: ResourceType = {

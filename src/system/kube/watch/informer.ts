@@ -6,17 +6,212 @@
  *      ▲         │
  *      └─────────┴──(410, idle twice, other errors)
  */
-import { between as elapsedBetween } from '../../../domain/base/time.ts';
-import { backoffDelay } from '../../runtime/backoff.ts';
+
+import type { KubeObject, ObjectRef } from '../../../api/object.ts';
+import {
+  type Clock,
+  between as elapsedBetween,
+  formatDuration,
+  type Millis,
+  millis,
+  minutes,
+  seconds,
+  type Tick,
+} from '../../../domain/base/time.ts';
+import { type BackoffPolicy, backoffDelay, type Random, randomBetween } from '../../runtime/backoff.ts';
 import { linkAbort, orAborted } from '../../runtime/deadline.ts';
-import { describeError } from '../../runtime/log.ts';
+import { describeError, type Log } from '../../runtime/log.ts';
 import { errorFromFailure } from '../client/status-error.ts';
-import type { Informer, InformerOptions, ResourceType } from '../cluster.ts';
+import type { Transport } from '../client/transport.ts';
+import { watchEvents } from '../client/watch-stream.ts';
+import { collectionPath, query, withoutManagedFields } from '../client/wire.ts';
+import type { Informer, InformerOptions, ObjectList, ResourceType } from '../cluster.ts';
 import { KubeError } from '../errors.ts';
+import type { ClientObserver } from '../observers.ts';
 import { mayBeOutdated } from '../resource-version.ts';
-import { type InformerDeps, type InformerState, notify, transformed } from './informer-state.ts';
-import { SilentWatchError, type WatchEnd, watch } from './informer-watch.ts';
-import { createObjectCache } from './object-cache.ts';
+import { createObjectCache, type ObjectCache } from './object-cache.ts';
+
+export interface InformerTiming {
+  /** The watch timeout is drawn from this range, as in client-go, to spread load across servers. */
+  readonly watchFrom: Millis;
+  readonly watchTo: Millis;
+  /** A watch that is idle this long is considered dead. Active kinds get a bookmark about every minute. */
+  readonly silence: Millis;
+  readonly backoff: BackoffPolicy;
+  /** A watch that lasted this long was healthy, so its end does not count as a failure. */
+  readonly healthyAfter: Millis;
+}
+
+export const DEFAULT_INFORMER_TIMING: InformerTiming = {
+  watchFrom: minutes(5),
+  watchTo: minutes(10),
+  silence: seconds(130),
+  backoff: { base: millis(500), max: seconds(15) },
+  healthyAfter: seconds(10),
+};
+
+interface InformerDeps {
+  readonly transport: Transport;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly log: Log;
+  readonly observer: ClientObserver;
+  readonly timing: InformerTiming;
+  /** @param change applied to each object as it arrives */
+  readonly list: (signal: AbortSignal, change: (object: KubeObject) => KubeObject) => Promise<ObjectList>;
+}
+
+interface InformerState {
+  readonly deps: InformerDeps;
+  readonly type: ResourceType;
+  readonly options: InformerOptions;
+  readonly cache: ObjectCache;
+  readonly stopped: AbortSignal;
+  /** Where the next watch begins; undefined: list first. */
+  resourceVersion: string | undefined;
+  lastActivity: Tick | undefined;
+  /** When the current watch was opened; undefined between watches. */
+  openedAt: Tick | undefined;
+  /** Why the last list or watch was refused. */
+  lastError: KubeError | undefined;
+  /** The last watch hit the idle timeout, and no event has arrived since. */
+  silent: boolean;
+}
+
+/** Returns the object as it is stored in the cache. */
+function transformed({ options, deps, type }: InformerState, object: KubeObject): KubeObject {
+  try {
+    return (options.transform ?? withoutManagedFields)(object);
+  } catch (error) {
+    const fields = { cluster: deps.transport.cluster, kind: type.kind, error: describeError(error) };
+    deps.log.error(fields, 'informer transform failed, caching the object unchanged');
+    return object;
+  }
+}
+
+/** Handlers only enqueue; one that throws, or returns a promise that rejects, is logged and changes nothing. */
+function notify({ options, deps, type }: InformerState, ref: ObjectRef): void {
+  const failed = (error: unknown): void =>
+    deps.log.error(
+      { cluster: deps.transport.cluster, kind: type.kind, error: describeError(error) },
+      'informer change handler failed',
+    );
+  try {
+    const result: unknown = options.onChange?.(ref);
+    if (result instanceof Promise) result.catch(failed);
+  } catch (error) {
+    failed(error);
+  }
+}
+
+/** How a watch ended. */
+interface WatchEnd {
+  readonly reason: string;
+  /** The next watch cannot resume from this one, so a new list is needed. */
+  readonly relist: boolean;
+  readonly failed: boolean;
+  readonly message?: string;
+}
+
+/** A watch received nothing for too long. The connection may be half open. */
+class SilentWatchError extends Error {
+  override readonly name = 'SilentWatchError';
+  readonly code = 'Silent';
+}
+
+/** @throws what opening or reading throws; SilentWatchError; the reason of the stop */
+export async function watch(running: InformerState): Promise<WatchEnd> {
+  const { transport, clock, timing } = running.deps;
+  const attempt = new AbortController();
+  const unfollow = linkAbort(running.stopped, attempt);
+  try {
+    const bytes = await transport.stream(watchRequest(running), attempt.signal);
+    // The server accepted our resourceVersion and sends newer events immediately, so the cache counts as current.
+    const opened = clock.tick();
+    running.lastActivity = opened;
+    running.openedAt = opened;
+    running.lastError = undefined;
+    const finished = new AbortController();
+    const lastActivity = (): Tick => running.lastActivity ?? opened;
+    const watchdog = abortWhenIdle(clock, timing.silence, lastActivity, attempt, finished.signal);
+    try {
+      return await takeEvents(running, bytes);
+    } finally {
+      finished.abort();
+      await watchdog;
+    }
+  } catch (error) {
+    attempt.signal.throwIfAborted();
+    throw error;
+  } finally {
+    unfollow();
+    // Releases the connection if the stream was not read to the end.
+    attempt.abort();
+  }
+}
+
+/** Applies events to the cache until the server ends the watch. */
+async function takeEvents(running: InformerState, bytes: AsyncIterable<Uint8Array>): Promise<WatchEnd> {
+  for await (const event of watchEvents(bytes)) {
+    running.lastActivity = running.deps.clock.tick();
+    running.silent = false;
+    switch (event.kind) {
+      case 'unreadable':
+        return { reason: 'Malformed', relist: true, failed: true };
+      case 'error':
+        return event.gone
+          ? { reason: 'Gone', relist: true, failed: false }
+          : { reason: `Status${event.status}`, relist: true, failed: true };
+      case 'bookmark':
+        running.resourceVersion = event.resourceVersion;
+        break;
+      case 'changed':
+      case 'deleted': {
+        const kept = running.options.keep?.(event.object) ?? true;
+        const object = kept ? transformed(running, event.object) : event.object;
+        const isGone = event.kind === 'deleted' || !kept;
+        const ref = isGone ? running.cache.remove(object) : running.cache.set(object);
+        // Advance before calling the handler, so that the event is not replayed whatever the handler does.
+        running.resourceVersion = event.object.metadata.resourceVersion ?? running.resourceVersion;
+        if (ref !== undefined) notify(running, ref);
+      }
+    }
+  }
+  return { reason: 'TimedOut', relist: false, failed: false };
+}
+
+async function abortWhenIdle(
+  clock: Clock,
+  limit: Millis,
+  lastActivity: () => Tick,
+  attempt: AbortController,
+  finished: AbortSignal,
+): Promise<void> {
+  while (!finished.aborted) {
+    const left = limit - elapsedBetween(lastActivity(), clock.tick());
+    if (left <= 0) {
+      attempt.abort(new SilentWatchError(`no watch events received for ${formatDuration(limit)}`));
+      return;
+    }
+    // Rejects only because the watch finished, which ends the loop.
+    await clock.sleep(millis(left), finished).catch(() => undefined);
+  }
+}
+
+function watchRequest({ deps: { random, timing }, type, options, resourceVersion }: InformerState) {
+  const { namespace, labelSelector, fieldSelector } = options;
+  const timeout = options.watchTimeout ?? randomBetween(timing.watchFrom, timing.watchTo, random);
+  const search = query({
+    watch: true,
+    allowWatchBookmarks: true,
+    resourceVersion,
+    timeoutSeconds: Math.ceil(timeout / 1000),
+    labelSelector,
+    fieldSelector,
+  });
+  const path = `${collectionPath(type, namespace)}${search}`;
+  return { verb: 'watch', method: 'GET', path, kind: type.kind, repeat: 'once' } as const;
+}
 
 /** Starts immediately, and stops permanently when either signal aborts. */
 export function startInformer(

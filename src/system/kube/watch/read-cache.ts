@@ -3,6 +3,8 @@
  * written is returned from the write's response until the watch has delivered it. Changes by other clients appear
  * when the watch delivers them. Whenever the watch is in doubt, the read goes to the API server.
  */
+
+import { textAt } from '../../../api/fields.ts';
 import { groupOf, type KubeObject } from '../../../api/object.ts';
 import { compareText } from '../../../domain/base/sorting.ts';
 import { between, type Clock, seconds, type Tick } from '../../../domain/base/time.ts';
@@ -10,6 +12,7 @@ import { kindName } from '../../../domain/objects/kinds.ts';
 import { withoutManagedFields } from '../client/wire.ts';
 import type {
   Cluster,
+  FieldValue,
   Informer,
   InformerOptions,
   ListOptions,
@@ -19,7 +22,6 @@ import type {
 import { type Key, keyText } from '../controller/reconciler.ts';
 import type { KindName } from '../requests.ts';
 import { isAtMost } from '../resource-version.ts';
-import { isSelected, selectionOf, selectObjects } from './cached-list.ts';
 
 export interface ReadCache {
   /** Reads from the API server. All writes and informers must go through this client or `cached`. */
@@ -194,3 +196,60 @@ function cachedList(
     resourceVersion,
   };
 }
+
+// Answers a list request from an informer's objects, if its selectors only test for equality or existence.
+
+/** One condition of a selector. Without `value`, the field only has to exist. */
+interface Term {
+  readonly path: readonly string[];
+  readonly value: string | undefined;
+}
+
+export type Selection = readonly Term[];
+
+const LABEL_TERM = /^([\w./-]+)(?:=([\w.-]*))?$/;
+const FIELD_TERM = /^([\w.]+)=([\w.-]+)$/;
+
+const split = (selector: string | undefined): readonly string[] => selector?.split(',') ?? [];
+
+/**
+ * @param watched the options of the informer
+ * @returns undefined if the informer may lack objects that the request selects, or if a selector is not supported
+ */
+function selectionOf(request: ListOptions, watched: ListOptions): Selection | undefined {
+  const labels = split(request.labelSelector);
+  const isCovered =
+    watched.namespace === undefined &&
+    watched.fieldSelector === undefined &&
+    split(watched.labelSelector).every((term) => labels.includes(term));
+  const hasCallbacks = [request, watched].some(({ keep, transform }) => (keep ?? transform) !== undefined);
+  if (!isCovered || hasCallbacks) return undefined;
+  const terms = [
+    ...labels.map((text) => parseTerm(LABEL_TERM, text, (name) => ['metadata', 'labels', name])),
+    ...split(request.fieldSelector).map((text) => parseTerm(FIELD_TERM, text, (name) => name.split('.'))),
+    ...(request.namespace === undefined
+      ? []
+      : [{ path: ['metadata', 'namespace'], value: request.namespace }]),
+  ];
+  return terms.every((term) => term !== undefined) ? terms : undefined;
+}
+
+function parseTerm(
+  pattern: RegExp,
+  text: string,
+  pathOf: (name: string) => readonly string[],
+): Term | undefined {
+  const [, name, value] = pattern.exec(text) ?? [];
+  return name === undefined ? undefined : { path: pathOf(name), value };
+}
+
+const isSelected = (object: KubeObject, selection: Selection): boolean =>
+  selection.every(({ path, value }) => {
+    const actual = textAt(object, ...path);
+    return value === undefined ? actual !== undefined : actual === value;
+  });
+
+const selectObjects = (informer: Pick<Informer, 'list'>, selection: Selection): readonly KubeObject[] =>
+  informer
+    .list(selection.find((term): term is FieldValue => term.value !== undefined))
+    .filter((object) => isSelected(object, selection));

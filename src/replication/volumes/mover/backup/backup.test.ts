@@ -72,6 +72,7 @@ async function copyUnused(
     secrets: async () => undefined,
     slots: createSlots(),
     transfers: createTransfers(clock, () => undefined),
+    autoscalingOf: () => undefined,
     store: directoryStore(directory),
     bucket: undefined,
   };
@@ -107,6 +108,7 @@ async function copyUnused(
       timeout: minutes(5),
       clock,
       trials: createDriverKnowledge(clock),
+      mover,
     },
     signal,
   );

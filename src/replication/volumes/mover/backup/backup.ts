@@ -31,16 +31,22 @@ import type { MoverAccess } from '../access.ts';
 import { cloneName, moverId, moverMarks, moverSelector, uniqueName } from '../marks.ts';
 import { type Reporting, runPod, taskOf } from '../pods.ts';
 import { withCleanup } from '../remove.ts';
+import { readBackIfDue } from '../repository/check.ts';
 import { whyNotWritable } from '../repository/current-repository.ts';
-import { withHealing } from '../repository/healing.ts';
 import { isDamage } from '../repository/health.ts';
+import { withHealing } from '../repository/removed-snapshots.ts';
 import { abandonedLocks, exclusively, repairHost } from '../repository/repository-lock.ts';
 import { type Survey, surveyRepository } from '../repository/survey.ts';
-import { createAlias, createClone } from '../source-volumes.ts';
+import {
+  createAlias,
+  createClone,
+  isCloning,
+  whyNotCloneable,
+  whyNotTheClone,
+  whyViewIsOrphaned,
+} from '../source-volumes.ts';
 import { type BlockPlan, blockOperation, planBlocks, recordBlocks } from './block-backup.ts';
-import { isCloning, whyNotCloneable, whyNotTheClone, whyViewIsOrphaned } from './clone-binding.ts';
 import { type Placement, placementOf, type VolumeInUse } from './placement.ts';
-import { readBackIfDue } from './read-back.ts';
 import { readerFor, runInReader } from './waiting-reader.ts';
 
 export interface EarlierCopy {
@@ -149,16 +155,12 @@ export function backUp(
     };
     const damage = await readBackIfDue(copied, access, context, signal);
     if (damage !== undefined) return explain(damage);
+    const period = plan && trackingPeriodOf(context.spec.replication.volumes);
     const { fullRead, ...pass } =
       result.wasFullRead || parent === undefined || wasNeverCompared(parent.restic.blocks)
         ? { fullReadAt: toRfc3339(startedAt), fullRead: { millis, bytes } }
         : {
-            ...afterSweep(
-              parent.restic,
-              result.sweptTo,
-              startedAt,
-              plan && trackingPeriodOf(context.spec.replication.volumes),
-            ),
+            ...afterSweep(parent.restic, result.sweptTo, startedAt, period),
             fullRead: parent.restic.fullRead,
           };
     const isSame =
@@ -242,12 +244,8 @@ async function runIfWaiting(
     ...fileOperation({ ...request, readAhead: reader.ahead.get(repository)?.parent }, request.startedAt),
   };
   const task = taskOf(access, { repository, operation, timeout: context.timeout, bytesPerSecond });
-  return runInReader(
-    reader,
-    { volume, task, guard, reporting: reportingOf(request, access, context) },
-    access,
-    signal,
-  );
+  const reporting = reportingOf(request, access, context);
+  return runInReader(reader, { volume, task, guard, reporting }, access, signal);
 }
 
 async function run(

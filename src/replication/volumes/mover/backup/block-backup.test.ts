@@ -10,7 +10,7 @@ import { mayLackBlocks } from '../../../../domain/data/mover/block-copy.ts';
 import { createSlots } from '../../../../system/runtime/slots.ts';
 import { readHealth } from '../../../points/repositories.ts';
 import type { MoverAccess } from '../access.ts';
-import { recordInJournal } from '../staging/fill-result.ts';
+import { recordInJournal } from '../staging/follow-fill.ts';
 import type { Staging } from '../staging/staging-request.ts';
 import { type BlockRequest, blockOperation, planBlocks, recordBlocks } from './block-backup.ts';
 

@@ -11,6 +11,7 @@ import {
 } from '../../../../domain/data/mover/block-copy.ts';
 import { dueSweep } from '../../../../domain/data/mover/daily-read.ts';
 import { snapshotKey } from '../../../../domain/data/mover/repository.ts';
+import type { RepositoryHealth } from '../../../../domain/data/mover/repository-health.ts';
 import type { BlockBackupOperation, MoverResult } from '../../../../domain/data/mover/task.ts';
 import type { BlockCopy } from '../../../../domain/objects/point-format/copy-records.ts';
 import type { ResticCopy } from '../../../../domain/objects/point-format/point.ts';
@@ -70,12 +71,9 @@ export async function planBlocks(
   if (request.isFullRead)
     return { parent, fileSystem, base, service: 'this is the last copy of a planned move' };
   const isComparable = parent?.blocks?.base?.volume === base.volume;
-  return {
-    parent,
-    fileSystem,
-    base,
-    service: isComparable ? service : 'there is no earlier snapshot of this volume',
-  };
+  return isComparable
+    ? { parent, fileSystem, base, service }
+    : { ...untracked('there is no earlier snapshot of this volume'), base };
 }
 
 /** @param snapshot name of the VolumeSnapshot in the mover's namespace */
@@ -123,13 +121,10 @@ export async function recordBlocks(
     { repository, bytesChanged, bytesUploaded, wasFullRead, trackingError, omittedAt },
     'copied blocks',
   );
-  if (omittedAt !== undefined)
-    await updateHealth(
-      mover,
-      repository,
-      ({ omissions = [] }) => ({ omissions: [...omissions, { from: before, until: startedAt }] }),
-      signal,
-    );
+  const withOmission = ({ omissions = [] }: RepositoryHealth) => ({
+    omissions: [...omissions, { from: before, until: startedAt }],
+  });
+  if (omittedAt !== undefined) await updateHealth(mover, repository, withOmission, signal);
   const common = { fileSystem: fileSystemOf(volume), base, sectorBytes, isDense };
   if (!wasFullRead) {
     if (wasNeverCompared(parent?.blocks))

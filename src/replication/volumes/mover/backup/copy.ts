@@ -38,10 +38,9 @@ import {
 } from '../../methods/method.ts';
 import type { TakenSnapshot } from '../../snapshot/snapshots.ts';
 import { moverAccess } from '../access.ts';
-import { admitted } from '../admission.ts';
 import { removeAbandonedClones } from '../cleanup.ts';
 import { repositoryFor } from '../marks.ts';
-import { bandwidthShare } from '../pods.ts';
+import { admitted, bandwidthShare } from '../pods.ts';
 import { currentRepository, whyNotWritable } from '../repository/current-repository.ts';
 import { asDevice, cloneClassOf } from '../source-volumes.ts';
 import { untilUnmounted } from '../unmounted.ts';
@@ -64,13 +63,10 @@ export async function prepareCopies(
   const firstPassAt = clock.now();
   const copier =
     (pass: Pass, copying: AbortSignal): CopyParts =>
-    (parts) =>
-      copyAll(
-        quiesced.filter((one) => parts.has(keyOf(one))),
-        { ...pass, parts },
-        context,
-        copying,
-      );
+    (parts) => {
+      const due = quiesced.filter((one) => parts.has(keyOf(one)));
+      return copyAll(due, { ...pass, parts }, context, copying);
+    };
   const keys = quiesced.map(keyOf);
   const hooked = quiesced
     .filter(({ surveyed }) => hasHookBeforeCapture(surveyed.users, spec.replication.hooks))
@@ -244,12 +240,8 @@ async function copyAll(
       // An overlay belongs in the repository of its base. Any other copy starts again in the one that is current now.
       const mayMove = part?.overlay === undefined && pass.hasMoved !== true;
       if (!mayMove || (await whyNotWritable(repository, access.mover, signal)) === undefined) return backup;
-      const again = await copyAll(
-        [assignment],
-        { ...pass, onCopied: undefined, hasMoved: true },
-        context,
-        signal,
-      );
+      const moved = { ...pass, onCopied: undefined, hasMoved: true };
+      const again = await copyAll([assignment], moved, context, signal);
       return again.get(keyOf(assignment)) ?? backup;
     }
     part?.onSqlite?.(backup.sqlite);
@@ -302,11 +294,8 @@ function earlierCopy(
   const candidates = [...(firstPass?.values() ?? []), ...previous].filter(
     (volume) => typeof volume !== 'string',
   );
-  const {
-    restic,
-    reused,
-    instant: time = '',
-  } = candidates.find((volume) => volume.restic?.repository === repository) ?? {};
+  const last = candidates.find((volume) => volume.restic?.repository === repository);
+  const { restic, reused, instant: time = '' } = last ?? {};
   const readAt = fromRfc3339(reused?.readAt ?? time);
   return restic === undefined || readAt === undefined ? undefined : { restic, instant: readAt };
 }

@@ -1,11 +1,10 @@
 /** Waiting movers in the source region. Each has read-only aliases of some volumes, beside the Pods that use them. */
-
 import { arrayAt, numberAt, textAt } from '../../../../api/fields.ts';
-import type { KubeObject } from '../../../../api/object.ts';
+import { type KubeObject, objectKey, parseRefKey } from '../../../../api/object.ts';
 import type { VolumesSpec } from '../../../../api/v1alpha1/dr-scenario-volumes.ts';
-import { seconds } from '../../../../domain/base/time.ts';
+import { between, minutes, seconds } from '../../../../domain/base/time.ts';
 import { isCopiedAsBlocks } from '../../../../domain/data/mover/block-copy.ts';
-import { isSmallCopy } from '../../../../domain/data/mover/daily-read.ts';
+import { isReadAhead, isSmallCopy } from '../../../../domain/data/mover/daily-read.ts';
 import { podToFollow } from '../../../../domain/data/mover/source-node.ts';
 import { failure, type MoverResult, type MoverTask } from '../../../../domain/data/mover/task.ts';
 import {
@@ -17,23 +16,36 @@ import {
   type ReadVolume,
 } from '../../../../domain/data/mover/waiting.ts';
 import { podsUsingPvc } from '../../../../domain/data/volumes/pvc-users.ts';
+import { snapshotTimeoutOf } from '../../../../domain/data/volumes/snapshots.ts';
 import type { ResticCopy } from '../../../../domain/objects/point-format/point.ts';
 import type { Cluster } from '../../../../system/kube/cluster.ts';
-import { listOf, MAX_PARALLEL_REQUESTS } from '../../../../system/kube/requests.ts';
+import { getOne, listOf, MAX_PARALLEL_REQUESTS } from '../../../../system/kube/requests.ts';
 import { PODS, PVCS } from '../../../../system/kube/resource-types.ts';
+import { outcomeOf } from '../../../../system/request-outcome.ts';
 import { orAborted, waitAtMost } from '../../../../system/runtime/deadline.ts';
 import { inParallel } from '../../../../system/runtime/parallel.ts';
+import type { MoveStart } from '../../../volume-requests.ts';
 import type { PointOwner } from '../../kinds.ts';
-import type { Reader } from '../../waiting-movers.ts';
+import { volumeOfClaim } from '../../persistent-volumes.ts';
+import type { ReadAhead, Reader } from '../../waiting-movers.ts';
 import { type MoverAccess, type MoverDeps, moverAccess } from '../access.ts';
-import { moverId, moverMarks, moverSelector, uniqueName } from '../marks.ts';
-import { publishProgress, REPORT_EVERY, startWithTask, type Watching } from '../pods.ts';
+import { moverId, moverMarks, moverSelector, repositoryFor, uniqueName } from '../marks.ts';
+import {
+  bandwidthShare,
+  publishProgress,
+  REPORT_EVERY,
+  startWithTask,
+  taskOf,
+  type Watching,
+} from '../pods.ts';
 import { removeMoverObjects } from '../remove.ts';
+import { currentRepository, whyNotWritable } from '../repository/current-repository.ts';
+import { exclusively } from '../repository/repository-lock.ts';
 import { createAlias } from '../source-volumes.ts';
 import { type Duty, isNodeClosed, WaitingMover, waitWith } from '../waiting-mover.ts';
 
-export interface Place {
-  readonly mover: MoverDeps | undefined;
+interface Place {
+  readonly mover: MoverDeps;
   readonly region: Cluster;
   readonly creator: PointOwner;
 }
@@ -45,7 +57,7 @@ interface Source {
 }
 
 /** A volume that is about to be read without a snapshot. */
-export interface Candidate extends Source {
+interface Candidate extends Source {
   /** A first copy can take hours, and needs a Pod that is not evicted. */
   readonly last: ResticCopy | undefined;
   readonly isLocked: boolean;
@@ -55,7 +67,7 @@ export interface Candidate extends Source {
 const START_TIMEOUT = seconds(20);
 
 const readersOf = (place: Place): readonly Reader[] =>
-  (place.mover?.waiting?.of(place) ?? []).filter((entry) => entry.kind === 'Reader');
+  (place.mover.waiting?.of(place) ?? []).filter((entry) => entry.kind === 'Reader');
 
 const isSame = (a: KubeObject, b: KubeObject | undefined): boolean => a.metadata.uid === b?.metadata.uid;
 
@@ -97,7 +109,7 @@ export async function keepReaders(
           ({ claim, users }) => users.length > 0 && !isCopiedAsBlocks(claim, place.volumes ?? {}),
         );
   endReaders(place, wanted);
-  const waiting = place.mover?.waiting;
+  const waiting = place.mover.waiting;
   if (waiting === undefined || wanted.length === 0) return;
   const access = await moverAccess(place.mover, place.region, place.volumes, signal);
   if (typeof access === 'string') return;
@@ -207,10 +219,8 @@ export async function runInReader(
   const [{ mover }, { pod, volumes }] = [access, reader];
   reader.lastTaskId += 1;
   const taskId = reader.lastTaskId;
-  const sent = pod.send(
-    { ...task, taskId, volumeIndex: volumes.findIndex((held) => isSame(held.volume, volume)) },
-    access,
-  );
+  const volumeIndex = volumes.findIndex((held) => isSame(held.volume, volume));
+  const sent = pod.send({ ...task, taskId, volumeIndex }, access);
   if (sent === undefined) return undefined;
   try {
     for (;;) {
@@ -230,4 +240,98 @@ export async function runInReader(
     if (sent.result === undefined) pod.end();
     else pod.collect(taskId);
   }
+}
+
+/** Captures wait for the repository, so a read ends when its move has not asked for this long. */
+const ABANDONED = seconds(60);
+/** The application has this long to stop. */
+const KEEP_READER = minutes(5);
+/** Timestamps lag behind the clock, and a write takes time after it has set them. */
+const MARGIN = seconds(10);
+
+/**
+ * Prepares the final copy of a planned move while the application runs: it starts the readers, and has them read every
+ * file of a large volume. If that fails, the final copy does. docs/design/storage-format.md explains why no write is missed.
+ * See Mover.startMovers. @throws KubeError, StoreError
+ */
+export async function startReadersForMove(request: MoveStart & Place, signal: AbortSignal): Promise<boolean> {
+  const { region } = request;
+  const pods = new Map<string, readonly KubeObject[]>();
+  const candidates: Candidate[] = [];
+  for (const { claim: key, restic: last } of request.copies) {
+    const { namespace = '', name = '' } = parseRefKey(key) ?? {};
+    const claim = last && (await getOne(region, PVCS, { namespace, name }, signal));
+    if (claim === undefined) continue;
+    const neighbours = pods.get(namespace) ?? (await listOf(region, PODS, { namespace }, signal));
+    pods.set(namespace, neighbours);
+    const volume = await volumeOfClaim(claim, region, signal);
+    candidates.push({ claim, volume, users: podsUsingPvc(name, neighbours), last, isLocked: false });
+  }
+  await keepReaders(candidates, { kind: 'Move' }, request, signal);
+  const access = await moverAccess(request.mover, region, request.volumes, signal);
+  if (typeof access === 'string' || request.volumes?.mover?.fullReadOnMove === false) return true;
+  let isReady = true;
+  for (const one of candidates) if (await isReadingAhead(one, request, access, signal)) isReady = false;
+  return isReady;
+}
+
+/** Starts the read, once for each move. It outlasts this call. */
+async function isReadingAhead(
+  source: Candidate,
+  request: MoveStart & Place,
+  access: MoverAccess,
+  asking: AbortSignal,
+): Promise<boolean> {
+  const [{ claim, volume, last }, reader] = [source, readerFor(source, request)];
+  if (!reader || !volume || !last || !isReadAhead(last)) return false;
+  const [{ excludedPaths: exclude }, { owner }] = [last, request.creator];
+  const name = repositoryFor(request.creator, claim, volume);
+  const repository = await currentRepository(name, last.repository, access, asking);
+  const [{ mover, region, settings }, { clock, slots, log }] = [access, access.mover];
+  // A reader that has replaced the first one has no entry, and gets no second attempt.
+  if (request.readAhead.has(repository)) {
+    const known = reader.ahead.get(repository);
+    if (known !== undefined) known.askedAt = clock.tick();
+    reader.pod.keepFor(KEEP_READER);
+    return known !== undefined && known.isOver !== true;
+  }
+  const read: ReadAhead = { askedAt: clock.tick() };
+  request.readAhead.add(repository);
+  reader.ahead.set(repository, read);
+  const guard = async (signal: AbortSignal): Promise<string | undefined> => {
+    if (between(read.askedAt, clock.tick()) > ABANDONED) return 'its move has stopped';
+    const { namespace = '' } = claim.metadata;
+    const pods = await outcomeOf(listOf(region, PODS, { namespace }, signal), signal);
+    const users = pods.kind === 'done' ? podsUsingPvc(claim.metadata.name, pods.value) : source.users;
+    return readerFor({ ...source, users }, request) === reader ? undefined : 'its Pod was replaced';
+  };
+  const operation = {
+    kind: 'Backup' as const,
+    point: 'read-ahead',
+    owner: owner.uid,
+    flush: true,
+    exclude,
+    endedHosts: [],
+  };
+  const [timeout, { signal }] = [snapshotTimeoutOf(request.volumes), new AbortController()];
+  const task = taskOf(access, { repository, operation, timeout, bytesPerSecond: bandwidthShare(access) });
+  const transfer = { claim: objectKey(claim), operation: 'Backup', region: region.name } as const;
+  const run = async (): Promise<void> => {
+    const refusal = await whyNotWritable(repository, mover, signal);
+    if (refusal !== undefined) return warn(refusal);
+    const reporting = { scenario: owner, transfer };
+    const result = await runInReader(reader, { volume, task, reporting, guard }, access, signal);
+    if (result?.kind === 'BackedUp' && result.flushedAt !== undefined)
+      read.parent = { snapshot: result.snapshot, rereadSince: result.flushedAt - MARGIN };
+    else warn(result?.kind === 'Failed' ? result.detail : 'its mover has ended or is too old');
+  };
+  const warn = (cause: unknown): void =>
+    log.warn({ repository, cause: String(cause) }, 'cannot read ahead of a move, so its downtime is longer');
+  void slots
+    .run({ key: `ahead ${region.name}`, limit: settings.maxPods }, signal, () =>
+      exclusively(mover, repository, signal, run),
+    )
+    .catch(warn)
+    .finally(() => (read.isOver = true));
+  return true;
 }

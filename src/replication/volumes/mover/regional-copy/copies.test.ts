@@ -15,11 +15,11 @@ import { firstRotation } from '../../../../domain/data/mover/rotation.ts';
 import { evidencePatch, type VolumeEvidence } from '../../../../domain/data/mover/volume-evidence.ts';
 import type { Cluster } from '../../../../system/kube/cluster.ts';
 import { KubeError } from '../../../../system/kube/errors.ts';
+import { unlimitedMemory } from '../../../../system/memory/size-limits.ts';
 import type { Store } from '../../../../system/store/store.ts';
 import { encryptedArchiveKey, manifestKey } from '../../../points/layout.ts';
 import { moverMarks } from '../marks.ts';
-import { regionalCopies } from './copies.ts';
-import { MAX_COPY_BYTES, writeSlot } from './slots.ts';
+import { MAX_COPY_BYTES, regionalCopies, writeSlot } from './copies.ts';
 
 const { signal } = new AbortController();
 const home = await mkdtemp(join(tmpdir(), 'antipode-points-'));
@@ -62,7 +62,7 @@ function aRegion() {
       store,
       creator,
       region: { ...region.cluster, ...changes },
-      memory: undefined,
+      memory: unlimitedMemory(),
       log: silent,
     });
   return {

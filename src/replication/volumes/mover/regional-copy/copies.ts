@@ -3,13 +3,21 @@
  * with the same checks of signature and digests as the original, and one that fails them counts as absent. A new copy
  * never overwrites one that is still needed.
  */
+
+import { z } from 'zod';
+import { parseJson, textAt } from '../../../../api/fields.ts';
+import { FIELD_MANAGER, SCENARIO_LABEL, scenarioLabel } from '../../../../api/ownership.ts';
 import { firstFew } from '../../../../domain/base/first-few.ts';
 import type { Clock } from '../../../../domain/base/time.ts';
 import { keptPoints } from '../../../../domain/data/points/last-good-data.ts';
 import { newestFirst } from '../../../../domain/data/points/point-order.ts';
-import { type Data, mayDelete } from '../../../../domain/executions/deletion/may-delete.ts';
+import { type Data, mayDelete, type Permit } from '../../../../domain/executions/deletion/may-delete.ts';
+import { MOVER_NAMESPACE, regionalCopyPrefix } from '../../../../domain/objects/own-names.ts';
 import type { Cluster } from '../../../../system/kube/cluster.ts';
+import { unlessForbidden } from '../../../../system/kube/requests.ts';
+import { SECRETS } from '../../../../system/kube/resource-types.ts';
 import type { Memory } from '../../../../system/memory/size-limits.ts';
+import { orError } from '../../../../system/runtime/deadline.ts';
 import type { Log } from '../../../../system/runtime/log.ts';
 import { type Store, StoreError } from '../../../../system/store/store.ts';
 import {
@@ -19,22 +27,116 @@ import {
   type RegionalCopies,
   type WantedCopies,
 } from '../../../engine.ts';
+import { sha256 } from '../../../objects/digest.ts';
 import { manifestKey, storedArchiveKey } from '../../../points/layout.ts';
 import { summaryOf } from '../../../points/list.ts';
 import { parseManifestFile } from '../../../points/manifest-file.ts';
-import { isOwn } from '../../../points/ownership-marker.ts';
-import { checkArchive, openPoint } from '../../../points/points.ts';
-import { retainer } from '../../../points/retain.ts';
+import { isOwn, type Owner } from '../../../points/ownership-marker.ts';
+import { checkArchive, openPoint, retainer } from '../../../points/points.ts';
 import type { PointOwner } from '../../kinds.ts';
 import { settingsIn } from '../access.ts';
 import { notPrefilled } from '../staging/prefilled-data.ts';
-import { clearSlot, MAX_COPY_BYTES, type PointFiles, readSlot, type Slot, writeSlot } from './slots.ts';
+
+// Stores the two files of a recovery point, byte for byte, in a series of Secrets called a slot. The first Secret
+// describes the content and is written last. The names are fixed and reused, because a recovery region need not
+// permit deleting Secrets.
+
+/** A Secret holds at most 1 MiB. */
+const PART_BYTES = 512 * 1024;
+const MAX_PARTS = 16;
+/** Every copy is written to the region's etcd, which is not made for large data. */
+export const MAX_COPY_BYTES = MAX_PARTS * PART_BYTES;
+
+const CONTENT_ANNOTATION = 'antipode.dev/regional-copy';
+const content = z.object({
+  name: z.string(),
+  manifestBytes: z.int().min(0),
+  parts: z.int().min(1).max(MAX_PARTS),
+});
+
+interface Slot {
+  readonly region: Cluster;
+  readonly owner: Owner;
+  readonly index: number;
+}
+
+interface PointFiles {
+  readonly name: string;
+  readonly manifest: Uint8Array;
+  readonly archive: Uint8Array;
+}
+
+function keyOf({ owner: { namespace, name, uid, objective = uid }, index }: Slot, part: number) {
+  const id = sha256(Buffer.from(`${objective}/${name}`)).slice(0, 16);
+  return { namespace: MOVER_NAMESPACE, name: `${regionalCopyPrefix(namespace)}${id}.${index}-${part}` };
+}
+
+/** The files are not checked. @returns undefined if the slot is empty. @throws KubeError */
+async function readSlot(slot: Slot, signal: AbortSignal): Promise<PointFiles | undefined> {
+  const read = (part: number) => slot.region.get(SECRETS, keyOf(slot, part), signal);
+  const first = await read(0);
+  const { data } = content.safeParse(parseJson(first?.metadata.annotations?.[CONTENT_ANNOTATION] ?? ''));
+  if (data === undefined) return undefined;
+  const rest = await Promise.all(Array.from({ length: data.parts - 1 }, (_, index) => read(index + 1)));
+  const bytes = Buffer.concat(
+    [first, ...rest].map((secret) => Buffer.from(textAt(secret, 'data', 'part') ?? '', 'base64')),
+  );
+  return {
+    name: data.name,
+    manifest: bytes.subarray(0, data.manifestBytes),
+    archive: bytes.subarray(data.manifestBytes),
+  };
+}
+
+/** @throws KubeError */
+export async function writeSlot(
+  slot: Slot,
+  { name, manifest, archive }: PointFiles,
+  signal: AbortSignal,
+): Promise<void> {
+  const bytes = Buffer.concat([manifest, archive]);
+  const parts = Math.ceil(bytes.length / PART_BYTES);
+  const description = JSON.stringify({ name, manifestBytes: manifest.length, parts });
+  const partOf = (part: number): string =>
+    bytes.toString('base64', part * PART_BYTES, (part + 1) * PART_BYTES);
+  await clearSlot(mayDelete(slot, { kind: 'Scratch' }), signal, parts);
+  for (let part = 1; part < parts; part += 1) await writePart(slot, part, partOf(part), '', signal);
+  await writePart(slot, 0, partOf(0), description, signal);
+}
+
+/** Deletes the Secrets, or empties them if that is not permitted. @throws KubeError */
+async function clearSlot(permit: Permit<Slot>, signal: AbortSignal, from = 0): Promise<void> {
+  const { subject: slot } = permit;
+  const secret = await slot.region.get(SECRETS, keyOf(slot, from), signal);
+  if ((textAt(secret, 'data', 'part') ?? '') === '') return;
+  // The last part goes first, so that an interruption leaves no gap.
+  await clearSlot(permit, signal, from + 1);
+  const removal = slot.region.remove(SECRETS, keyOf(slot, from), signal);
+  if ((await unlessForbidden(removal, 'forbidden')) === 'forbidden')
+    await writePart(slot, from, '', '', signal);
+}
+
+async function writePart(
+  slot: Slot,
+  part: number,
+  base64: string,
+  description: string,
+  signal: AbortSignal,
+): Promise<void> {
+  const metadata = {
+    ...keyOf(slot, part),
+    labels: { [SCENARIO_LABEL]: scenarioLabel(slot.owner) },
+    annotations: { [CONTENT_ANNOTATION]: description },
+  };
+  const secret = { apiVersion: 'v1', kind: 'Secret', metadata, data: { part: base64 } };
+  await slot.region.apply(secret, { fieldManager: FIELD_MANAGER, force: true }, signal);
+}
 
 interface Context {
   readonly store: Store;
   readonly region: Cluster;
   readonly creator: PointOwner;
-  readonly memory: Memory | undefined;
+  readonly memory: Memory;
   readonly clock: Pick<Clock, 'now'>;
   readonly log: Log;
 }
@@ -45,7 +147,7 @@ interface Copy extends PublishedPoint {
 }
 
 /** One each for the newest point, the point that the pre-filled volumes hold, the departure point and the last good one. */
-const slotsOf = ({ region, creator: { owner } }: Context): readonly Slot[] =>
+const copySlots = ({ region, creator: { owner } }: Context): readonly Slot[] =>
   [0, 1, 2, 3].map((index) => ({ region, owner, index }));
 
 export const regionalCopies = (context: Context): RegionalCopies => ({
@@ -59,7 +161,7 @@ export const regionalCopies = (context: Context): RegionalCopies => ({
     );
   },
   remove: async (guard, signal) => {
-    for (const slot of slotsOf(context)) await clearIfAllowed(slot, { kind: 'Superseded', guard }, signal);
+    for (const slot of copySlots(context)) await clearIfAllowed(slot, { kind: 'Superseded', guard }, signal);
   },
 });
 
@@ -83,13 +185,8 @@ async function pointIn(
 ): Promise<PublishedPoint | undefined> {
   const file = await parseManifestFile(files.name, files.manifest, await context.store.keyring?.(signal));
   if (file.kind !== 'valid' || !isOwn(file.point.manifest, context.creator.owner)) return undefined;
-  try {
-    await checkArchive(storeWith(files, context), file.point.manifest, signal);
-    return file.point;
-  } catch (error) {
-    if (error instanceof PointDamagedError) return undefined;
-    throw error;
-  }
+  const check = checkArchive(storeWith(files, context), file.point.manifest, signal);
+  return (await orError(check, PointDamagedError)) === undefined ? file.point : undefined;
 }
 
 async function intactCopies(context: Context, signal: AbortSignal): Promise<readonly Copy[]> {
@@ -104,7 +201,7 @@ async function intactCopies(context: Context, signal: AbortSignal): Promise<read
     );
     return [];
   };
-  return (await Promise.all(slotsOf(context).map(read))).flat();
+  return (await Promise.all(copySlots(context).map(read))).flat();
 }
 
 async function completeAmong(copies: readonly Copy[], context: Context, signal: AbortSignal) {
@@ -125,7 +222,7 @@ async function sync(
   const [fallback] = await completeAmong(known, context, signal);
   const needed = new Set([newest, departure, lastGood, fallback?.name].map((name) => copyOf(name)?.index));
   const isHeld = ({ index }: Slot) => keptPoints(guard).some((name) => copyOf(name)?.index === index);
-  const free = slotsOf(context)
+  const free = copySlots(context)
     .filter(({ index }) => !needed.has(index))
     .toSorted((a, b) => Number(isHeld(a)) - Number(isHeld(b)));
   const ensure = async (name: string): Promise<PublishedPoint | string> => {
@@ -149,12 +246,8 @@ async function sync(
     lastGood === undefined || [newest, departure].includes(lastGood) ? undefined : await ensure(lastGood);
   if (typeof kept === 'string')
     context.log.warn({ problem: kept }, 'the last good point has no regional copy');
-  for (const slot of free)
-    await clearIfAllowed(
-      slot,
-      { kind: 'Point', isHeld: isHeld(slot), isListed: false, need: undefined },
-      signal,
-    );
+  const unneeded = { kind: 'Point', isListed: false, need: undefined } as const;
+  for (const slot of free) await clearIfAllowed(slot, { ...unneeded, isHeld: isHeld(slot) }, signal);
   const lacking = await notPrefilled(point.manifest, context, signal, context.clock.now());
   return {
     problem:
@@ -179,11 +272,8 @@ async function download(
     const tooLarge = `recovery point ${name} exceeds the limit of ${MAX_COPY_BYTES / 2 ** 20} MiB for a regional copy. Split the scenario, or exclude large objects`;
     const room = MAX_COPY_BYTES - manifest.length;
     if (file.point.manifest.archive.bytes > room) return tooLarge;
-    const archive = await store.getRange(
-      storedArchiveKey(file.point.manifest),
-      { offset: 0, length: room + 1 },
-      signal,
-    );
+    const range = { offset: 0, length: room + 1 };
+    const archive = await store.getRange(storedArchiveKey(file.point.manifest), range, signal);
     if (archive === undefined) return unreadable;
     if (archive.length > room) return tooLarge;
     const files = { name, manifest, archive };

@@ -1,7 +1,12 @@
-/** Reads the slices of a scenario's repositories that are due, with Pods in the recovery region. */
-
+/** Reads the slices of a scenario's repositories, and the new copies, that are due to be checked. */
 import { between, elapsed, minutes } from '../../../../domain/base/time.ts';
 import { explainFailure } from '../../../../domain/data/mover/pod.ts';
+import {
+  isReadBackDue,
+  type NewCopy,
+  type RepositoryHealth,
+  type SecondCopy,
+} from '../../../../domain/data/mover/repository-health.ts';
 import {
   afterSlice,
   checkPeriodOf,
@@ -9,19 +14,18 @@ import {
   dueSlice,
   firstRotation,
   type Rotation,
+  WHOLE,
 } from '../../../../domain/data/mover/rotation.ts';
-import { failure, type Slice } from '../../../../domain/data/mover/task.ts';
-import { snapshotTimeoutOf } from '../../../../domain/data/volumes/snapshots.ts';
+import { failure, type MoverFailure, type Slice } from '../../../../domain/data/mover/task.ts';
 import type { PointVolume } from '../../../../domain/objects/point-format/point.ts';
-import { readHealth } from '../../../points/repositories.ts';
+import { readHealth, snapshotsIn } from '../../../points/repositories.ts';
 import { selectorOf } from '../../kinds.ts';
-import { type MaintainContext, orRefusal } from '../../methods/method.ts';
+import { type CopyContext, type MaintainContext, orRefusal } from '../../methods/method.ts';
 import type { MoverAccess } from '../access.ts';
-import { admitted } from '../admission.ts';
-import { moverId, moverMarks, uniqueName } from '../marks.ts';
-import { bandwidthShare, runPod } from '../pods.ts';
+import { moverId, moverMarks, moverSelector, uniqueName } from '../marks.ts';
+import { admitted, backgroundLimits, runPod } from '../pods.ts';
 import { withCleanup } from '../remove.ts';
-import { diagnose, updateHealth } from './health.ts';
+import { diagnose, isDamage, updateHealth } from './health.ts';
 import { hasPack } from './removed-snapshots.ts';
 
 /** Refreshes wait meanwhile, so no further Pod starts after this. */
@@ -35,26 +39,17 @@ export async function checkRepositories(
   signal: AbortSignal,
 ): Promise<readonly string[]> {
   const { mover } = access;
-  const [period, now, since] = [
-    checkPeriodOf(context.spec.replication.volumes),
-    mover.clock.now(),
-    mover.clock.tick(),
-  ];
+  const period = checkPeriodOf(context.spec.replication.volumes);
+  const [now, since] = [mover.clock.now(), mover.clock.tick()];
   const due: DueCheck[] = [];
   for (const { repository, bytes: fileBytes } of volumes.flatMap(({ restic }) => restic ?? [])) {
     const health = await readHealth(mover.store, repository, signal);
     const { rotation: state = firstRotation(now), bytes = fileBytes } = health;
     // Recorded first, so that checks that never succeed become overdue.
-    if (health.rotation === undefined)
-      await updateHealth(mover, repository, () => ({ rotation: state }), signal);
+    if (health.rotation === undefined) await updateHealth(mover, repository, { rotation: state }, signal);
     if (health.damage !== undefined) continue;
     if (health.lostPack !== undefined && (await hasPack(mover.store, repository, health.lostPack, signal)))
-      await updateHealth(
-        mover,
-        repository,
-        () => ({ damage: 'its index lacks packs that have returned' }),
-        signal,
-      );
+      await updateHealth(mover, repository, { damage: 'its index lacks packs that have returned' }, signal);
     const slice = dueSlice(state, bytes, period, now);
     if (slice !== undefined) due.push({ repository, slice, bytes, state });
   }
@@ -91,8 +86,7 @@ async function checkOne(
     },
     repository,
     operation: { kind: 'Check', slice } as const,
-    timeout: snapshotTimeoutOf(spec.replication.volumes),
-    bytesPerSecond: bandwidthShare(access),
+    ...backgroundLimits(access, spec.replication.volumes),
   };
   const result = await withCleanup(access, selectorOf(creator, 'read-back'), signal, () =>
     runPod(access, job, {}, signal),
@@ -101,15 +95,62 @@ async function checkOne(
     return explainFailure(await diagnose(result, { repository, startedAt }, mover, signal), region.name);
   if (result.kind !== 'Checked')
     return explainFailure(failure('InvalidTask', `it answered ${result.kind} to a check`), region.name);
-  await updateHealth(
-    mover,
-    repository,
-    ({ rotation = state }) => ({ rotation: afterSlice(rotation, slice, bytes, startedAt) }),
-    signal,
-  );
+  const advanced = ({ rotation = state }: RepositoryHealth) => ({
+    rotation: afterSlice(rotation, slice, bytes, startedAt),
+  });
+  await updateHealth(mover, repository, advanced, signal);
   mover.log.info(
     { repository, ...slice, millis: elapsed(startedAt, mover.clock.now()) },
     'checked a slice of a repository',
   );
+  return undefined;
+}
+
+interface Copied extends NewCopy {
+  readonly repository: string;
+  readonly secondCopy: SecondCopy;
+  readonly wasRepaired: boolean;
+  /** Nothing had changed, so the copy kept the previous snapshot. */
+  readonly isReused: boolean;
+  readonly bytesPerSecond: number | undefined;
+}
+
+/**
+ * Reads a repository back in the source region, while the data that was just copied into it could still repair it.
+ * Call it with the repository's lock. A read that fails for another reason does not cost the copy, and is due again
+ * with the next one.
+ * @returns the damage, which is also recorded in the store. @throws KubeError, StoreError
+ */
+export async function readBackIfDue(
+  copied: Copied,
+  access: MoverAccess,
+  { creator, point, timeout }: Pick<CopyContext, 'creator' | 'point' | 'timeout'>,
+  signal: AbortSignal,
+): Promise<MoverFailure | undefined> {
+  const { mover, region } = access;
+  const { repository, secondCopy, volume, wasRepaired, isReused, bytesPerSecond } = copied;
+  if (secondCopy === 'Present') return undefined;
+  const health = await readHealth(mover.store, repository, signal);
+  if (!isReadBackDue(secondCopy, health, copied)) return undefined;
+  // A repair has read everything, and the first copy has reused nothing.
+  if (!wasRepaired && (isReused || (await snapshotsIn(mover.store, repository, signal)).length > 1)) {
+    const startedAt = mover.clock.now();
+    const pod = {
+      name: uniqueName(mover, moverId(creator, repository)),
+      marks: moverMarks(creator, 'backup', point, repository),
+    };
+    const operation = { kind: 'Check', slice: WHOLE } as const;
+    const result = await withCleanup(access, moverSelector(creator, 'backup', repository), signal, () =>
+      runPod(access, { pod, repository, operation, timeout, bytesPerSecond }, {}, signal),
+    );
+    if (result.kind === 'Failed') {
+      const cause = await diagnose(result, { repository, startedAt }, mover, signal);
+      if (isDamage(cause)) return cause;
+      mover.log.warn({ repository, problem: explainFailure(cause, region.name) }, 'cannot read a copy back');
+    }
+    if (result.kind !== 'Checked') return undefined;
+  }
+  if (copied.isFromSnapshot && health.readBackFor !== volume)
+    await updateHealth(mover, repository, { readBackFor: volume }, signal);
   return undefined;
 }

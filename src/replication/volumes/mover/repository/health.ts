@@ -27,18 +27,13 @@ import type { MoverDeps } from '../access.ts';
 export const updateHealth = (
   { store, slots }: MoverDeps,
   repository: string,
-  change: (health: RepositoryHealth) => RepositoryHealth,
+  change: RepositoryHealth | ((health: RepositoryHealth) => RepositoryHealth),
   signal: AbortSignal,
 ): Promise<void> =>
   slots.run({ key: `health ${store.location} ${repository}`, limit: 1 }, signal, async () => {
     const health = await readHealth(store, repository, signal);
-    await writeRecord(
-      store,
-      RECORDS.repositoryHealth,
-      healthKey(repository),
-      { ...health, ...change(health) },
-      signal,
-    );
+    const changed = { ...health, ...(typeof change === 'function' ? change(health) : change) };
+    await writeRecord(store, RECORDS.repositoryHealth, healthKey(repository), changed, signal);
   });
 
 /** The change to the record after a repair, which reads the whole repository. */

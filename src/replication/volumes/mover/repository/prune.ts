@@ -1,21 +1,25 @@
 /** Removes the data of deleted recovery points from a scenario's repositories, with Pods in the recovery region. */
-
 import { between, seconds, toRfc3339 } from '../../../../domain/base/time.ts';
 import { explainFailure, podState } from '../../../../domain/data/mover/pod.ts';
-import { REPOSITORY_MARKERS, repositoryPrefix } from '../../../../domain/data/mover/repository.ts';
-import { snapshotTimeoutOf } from '../../../../domain/data/volumes/snapshots.ts';
+import {
+  REPOSITORIES,
+  REPOSITORY_MARKERS,
+  repositoryPrefix,
+  snapshotKey,
+} from '../../../../domain/data/mover/repository.ts';
+import type { UnusedFiles } from '../../../../domain/data/mover/task.ts';
+import type { Permit } from '../../../../domain/executions/deletion/may-delete.ts';
 import { MOVER_NAMESPACE } from '../../../../domain/objects/own-names.ts';
 import { getOne } from '../../../../system/kube/requests.ts';
 import { PODS } from '../../../../system/kube/resource-types.ts';
-import { readHealth, snapshotsIn } from '../../../points/repositories.ts';
+import type { Store } from '../../../../system/store/store.ts';
+import { knownVersions, readHealth, snapshotsIn } from '../../../points/repositories.ts';
 import { type MaintainContext, orRefusal } from '../../methods/method.ts';
 import type { MoverAccess } from '../access.ts';
-import { admitted } from '../admission.ts';
 import { moverId, moverMarks, moverSelector, uniqueName } from '../marks.ts';
-import { bandwidthShare, runPod } from '../pods.ts';
+import { admitted, backgroundLimits, runPod } from '../pods.ts';
 import { withCleanup } from '../remove.ts';
 import { diagnose, updateHealth } from './health.ts';
-import { makeRoom } from './make-room.ts';
 import { giveUpRemoved } from './removed-snapshots.ts';
 import { exclusively, isLockAwaited, mayHoldLock, pruneHost } from './repository-lock.ts';
 
@@ -34,7 +38,7 @@ export async function pruneRepositories(
 ): Promise<readonly string[]> {
   const { mover } = access;
   const markers = await mover.store.list(
-    `${REPOSITORY_MARKERS}${repositoryPrefix(context.creator.owner)}`,
+    REPOSITORY_MARKERS + repositoryPrefix(context.creator.owner),
     signal,
   );
   const problems: string[] = [];
@@ -85,8 +89,7 @@ async function pruneOne(
       asOf,
       measure: bytes === undefined || isCheckDue || round > 0,
     } as const,
-    timeout: snapshotTimeoutOf(spec.replication.volumes),
-    bytesPerSecond: bandwidthShare(access),
+    ...backgroundLimits(access, spec.replication.volumes),
   };
   const selector = moverSelector(creator, 'prune', repository);
   const since = mover.clock.tick();
@@ -103,25 +106,51 @@ async function pruneOne(
     // The Pod may have run for long, and a point may have gone missing meanwhile.
     const still = await mayForget(signal);
     if (!still.isGranted) return still.because;
-    const obstacle = await makeRoom(
-      mover.store,
-      { repository, before: snapshots },
-      still.for(result.unused),
-      signal,
-    );
+    const unused = still.for(result.unused);
+    const obstacle = await makeRoom(mover.store, { repository, before: snapshots }, unused, signal);
     if (obstacle === undefined) return pruneOne(repository, access, context, signal, round + 1);
     return `the bucket is full (${result.detail}), and ${obstacle}. Raise its quota, or delete other objects`;
   }
+  const work = { repository, startedAt: asOf };
   if (result.kind === 'Failed')
-    return explainFailure(
-      await diagnose(result, { repository, startedAt: asOf }, mover, signal),
-      region.name,
-    );
+    return explainFailure(await diagnose(result, work, mover, signal), region.name);
   const measured = { measuredAt: toRfc3339(mover.clock.now()), lostPack: undefined };
   if (result.kind === 'Pruned' && result.bytes !== undefined)
-    await updateHealth(mover, repository, () => ({ ...measured, bytes: result.bytes }), signal);
+    await updateHealth(mover, repository, { ...measured, bytes: result.bytes }, signal);
   mover.log.info({ repository, ...result }, 'pruned a repository');
   if (result.kind === 'Pruned' && result.remaining === 0)
     await mover.store.remove(`${REPOSITORY_MARKERS}${repository}`, signal);
   return undefined;
+}
+
+/**
+ * Frees space in a full bucket, where restic cannot write the lock and the index that come before its deletions.
+ * Call it with the repository's lock, and prune again afterwards, because the index still lists the deleted packs.
+ * @param before the snapshots that existed before the Pod that found the files
+ * @returns why this made no room. @throws StoreError
+ */
+export async function makeRoom(
+  store: Store,
+  { repository, before }: { readonly repository: string; readonly before: readonly string[] },
+  { subject: { snapshots, packs } }: Permit<UnusedFiles>,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const folder = `${REPOSITORIES}${repository}/`;
+  // In this order, a copy by another operator shows as a lock or as a snapshot.
+  const locks = await store.list(`${folder}locks/`, signal);
+  const current = await snapshotsIn(store, repository, signal);
+  if (locks.length > 0 || current.some((id) => !before.includes(id)))
+    return 'another mover is using the repository, so nothing was deleted';
+  for (const id of current)
+    if (snapshots.some((start) => id.startsWith(start)))
+      await store.remove(snapshotKey(repository, id), signal);
+  if ((await knownVersions(store, snapshotKey(repository, ''), signal)).some((one) => one.isDeleteMarker))
+    return 'it keeps deleted objects as versions, so deleting recovery points frees no space until their locks end and a lifecycle rule expires them';
+  for (const start of packs) {
+    const [key, other] = await store.list(`${folder}data/${start.slice(0, 2)}/${start}`, signal);
+    if (key !== undefined && other === undefined) await store.remove(key, signal);
+  }
+  return packs.length === 0
+    ? 'what is left in this repository is needed, or shares its files with data that is'
+    : undefined;
 }

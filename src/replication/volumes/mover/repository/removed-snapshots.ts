@@ -1,14 +1,17 @@
 /**
- * Makes a repair reversible. It runs before the new point is judged, and removes the snapshots that it cannot heal,
+ * Tracks what a repair has healed, and makes it reversible.
+ * It runs before the new point is judged, and removes the snapshots that it cannot heal,
  * although their packs may only be missing for a while. Their files are kept in a folder that restic ignores, and the
  * next repair tries them again. Every function throws StoreError.
  */
-
 import { type Instant, minutes } from '../../../../domain/base/time.ts';
 import { REPOSITORIES, snapshotKey } from '../../../../domain/data/mover/repository.ts';
 import type { RepositoryHealth } from '../../../../domain/data/mover/repository-health.ts';
+import { type BackupOperation, failure, type MoverResult } from '../../../../domain/data/mover/task.ts';
 import type { Store } from '../../../../system/store/store.ts';
-import { readIntact, snapshotsIn } from '../../../points/repositories.ts';
+import { readHealth, readIntact, snapshotsIn } from '../../../points/repositories.ts';
+import type { MoverDeps } from '../access.ts';
+import { diagnose, repaired, updateHealth } from './health.ts';
 
 /** Covers a weekend. During an unconfirmed loss, the guard holds pruning back for longer. */
 const GRACE = minutes(72 * 60);
@@ -75,4 +78,36 @@ export async function giveUpRemoved(
   if (kept.length > 0 && Math.abs(now - (repairedAt ?? 0)) < GRACE) return false;
   for (const key of kept) await store.remove(key, signal);
   return true;
+}
+
+/**
+ * Makes a copy repair its repository if that is damaged, and keeps a copy that may lack data out of a recovery point.
+ * Call it with the repository's lock.
+ * @param copy runs the Pod, or returns why it cannot
+ * @throws StoreError, and what `copy` throws
+ */
+export async function withHealing(
+  mover: MoverDeps,
+  repository: string,
+  signal: AbortSignal,
+  copy: (integrity: BackupOperation['integrity']) => Promise<MoverResult | string>,
+): Promise<MoverResult | string> {
+  const { store, clock, log } = mover;
+  const startedAt = clock.now();
+  const { damage } = await readHealth(store, repository, signal);
+  if (damage !== undefined) await beforeRepair(store, repository, signal);
+  const result = await copy(damage === undefined ? 'Check' : 'Repair');
+  if (typeof result === 'string') return result;
+  if (result.kind === 'Failed')
+    return { ...result, ...(await diagnose(result, { repository, startedAt }, mover, signal)) };
+  if (result.kind !== 'BackedUp') return result;
+  if (result.wasRepaired === true) {
+    const lostPack = await afterRepair(store, repository, damage ?? '', signal);
+    await updateHealth(mover, repository, { ...repaired(result.bytes, clock.now()), lostPack }, signal);
+    log.info({ repository, damage }, 'repaired a repository');
+    return result;
+  }
+  if (damage !== undefined) return failure('InvalidTask', 'it cannot repair a repository');
+  const { damage: foundMeanwhile } = await readHealth(store, repository, signal);
+  return foundMeanwhile === undefined ? result : failure('RepositoryDamaged', foundMeanwhile);
 }

@@ -5,6 +5,7 @@
 
 import { REPOSITORIES, snapshotKey } from '../../../../domain/data/mover/repository.ts';
 import type { ResticCopy } from '../../../../domain/objects/point-format/point.ts';
+import { MAX_PARALLEL_REQUESTS } from '../../../../system/kube/requests.ts';
 import { inParallel } from '../../../../system/runtime/parallel.ts';
 import { StoreError } from '../../../../system/store/store.ts';
 import { sha256 } from '../../../objects/digest.ts';
@@ -15,7 +16,6 @@ import type { MoverAccess, MoverDeps } from '../access.ts';
 
 /** Larger volumes have listings of several pages, and indexes that would occupy the operator. */
 const LIMIT = { bytes: 4 * 2 ** 30, files: 5_000, indexBytes: 2 ** 19 };
-const CONCURRENCY = 8;
 
 export interface Survey {
   /** The keys of restic's lock files, if they were listed. */
@@ -66,7 +66,7 @@ export async function surveyRepository(
       const packs = body && (indexes.includes(key) ? reader.index(body) : reader.snapshot(body) && []);
       return packs?.map(({ id, blobs }) => [id, packBytes(blobs)] as const);
     };
-    const verdicts = await inParallel([...indexes, ...snapshots], CONCURRENCY, async (key) => {
+    const verdicts = await inParallel([...indexes, ...snapshots], MAX_PARALLEL_REQUESTS, async (key) => {
       const packs = waiting?.decoded.get(key) ?? (await packsOf(key));
       if (packs !== undefined) waiting?.decoded.set(key, packs);
       return packs?.every(([id, bytes]) => sizes.get(`${folder}data/${id.slice(0, 2)}/${id}`) === bytes);

@@ -24,7 +24,6 @@ import { hasVolume } from '../../kinds.ts';
 import { volumeOfClaim, volumesInFolderOf } from '../../persistent-volumes.ts';
 import { followPod, notStarted } from '../../task-pods.ts';
 import { removeMoverObjects } from '../remove.ts';
-import { stopAwaitingRoom } from './await-room.ts';
 import { describeRun, describeStart, recordResult, withWayOut } from './follow-fill.ts';
 import { abandon, mark, observeHandOver, reserve, takeBack } from './hand-over.ts';
 import { isPartOf, setAside } from './set-aside.ts';
@@ -35,6 +34,7 @@ import {
   handOversIn,
   mustMakeRoom,
   refuseSharedFolder,
+  type StagingId,
   sizeOf,
   stagedClaims,
   stagingSelector,
@@ -43,7 +43,7 @@ import {
 } from './staging.ts';
 import type { Staging } from './staging-request.ts';
 import { startFill } from './start-fill.ts';
-import { stopAwaitingNode } from './volume-reach.ts';
+import { stopAwaitingNode, stopAwaitingRoom } from './volume-reach.ts';
 import { awaitAnswer, mayHaveStaleMount, withConnection } from './waiting-filler.ts';
 
 export type Outcome =
@@ -57,9 +57,7 @@ export type Outcome =
  * controller writes to the same objects, so a write conflict only means that the step has to be repeated.
  */
 export async function withStagingLock<T>(
-  staging: Pick<Staging, 'region' | 'creator' | 'restic' | 'isSpare' | 'aside'> & {
-    readonly mover: Pick<Staging['mover'], 'slots'>;
-  },
+  staging: StagingId & Pick<Staging, 'region'> & { readonly mover: Pick<Staging['mover'], 'slots'> },
   signal: AbortSignal,
   step: () => Promise<T>,
 ): Promise<T | StagingProgress> {
@@ -118,14 +116,10 @@ async function observeClaim(
   staging: Staging,
   signal: AbortSignal,
 ): Promise<BusyState | IdleState> {
-  const { region } = staging;
+  const { region, mover } = staging;
   const pod = await getOne(region, PODS, staged.metadata, signal);
   if (pod !== undefined) {
-    const following = {
-      region,
-      clock: staging.mover.clock,
-      startTimeout: snapshotTimeoutOf(staging.volumes),
-    };
+    const following = { region, clock: mover.clock, startTimeout: snapshotTimeoutOf(staging.volumes) };
     const run = withConnection(await followPod(pod, following, signal), staged, staging);
     // Its Pod would wait until its timeout for a volume that is no longer wanted.
     const isUnbound = (run?.kind === 'PodStarting' || run?.kind === 'PodOverdue') && !hasVolume(staged);

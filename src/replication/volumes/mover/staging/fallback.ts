@@ -5,9 +5,9 @@
  * No PVC of a database is handed over until its leading ones, which cannot catch up, are filled. If one of those has
  * fallen back, the others follow it first. So an intact volume is overwritten only for a copy that has been read.
  */
-
 import { parseJson } from '../../../../api/fields.ts';
 import type { KubeObject } from '../../../../api/object.ts';
+import { millis } from '../../../../domain/base/time.ts';
 import { canCatchUp, companionsOf } from '../../../../domain/data/databases/consistency-groups.ts';
 import {
   type DatabaseVolume,
@@ -28,17 +28,16 @@ import { pvcNameFromKey } from '../../../../domain/data/volumes/unprotected.ts';
 import type { PointVolume } from '../../../../domain/objects/point-format/point.ts';
 import { getOne, patchOne } from '../../../../system/kube/requests.ts';
 import { PVCS } from '../../../../system/kube/resource-types.ts';
-import { selectorOf } from '../../kinds.ts';
-import { ASIDE_LABEL } from '../../labels.ts';
+import type { HandOverState } from '../../../volume-requests.ts';
+import { ASIDE_LABEL, selectorOf } from '../../kinds.ts';
 import type { EarlierVolumes } from '../../methods/method.ts';
 import { advance, type Outcome, withStagingLock } from './advance.ts';
-import { withChosenVolume } from './spare.ts';
-import { goalOf, handOversIn, stagedClaims, stagingSelector } from './staging.ts';
+import { goalOf, handOversIn, stagedClaims, stagingSelector, withChosenVolume } from './staging.ts';
 import type { Staging } from './staging-request.ts';
 
 const ANNOTATION = 'antipode.dev/fallback';
 
-export interface FallbackContext {
+interface FallbackContext {
   readonly earlier?: EarlierVolumes | undefined;
   readonly guard?: VolumeGuard | undefined;
 }
@@ -214,4 +213,40 @@ async function followOldest(
   return changes.size === 0
     ? undefined
     : { kind: 'waiting', message: 'a copy of its database is damaged, so all its PVCs get an earlier one' };
+}
+
+/** The application is down, and each of the steps would otherwise cost a pass of its execution. */
+const BRIEF_POLL = millis(50);
+const BRIEF_POLLS = 8;
+
+/**
+ * Gets an execution a volume that has the data of a recovery point and is reserved for the application's PVC.
+ * Does the next steps, and returns when it has to wait. @throws KubeError, StoreError
+ */
+export async function handOverStep(
+  request: Omit<Staging, 'purpose'>,
+  fallbacks: FallbackContext,
+  signal: AbortSignal,
+): Promise<HandOverState> {
+  const staging = await withChosenVolume({ ...request, purpose: 'HandOver' }, false, signal);
+  let fromAside: Outcome | undefined;
+  for (let poll = 0; ; poll += 1) {
+    if (poll === 0 || fromAside !== undefined) fromAside = await advanceSetAside(staging, signal);
+    const state = fromAside ?? (await advanceOrFallBack(staging, fallbacks, signal));
+    if (state.kind === 'absent' || state.kind === 'filled')
+      throw new Error(`a hand-over ended as ${state.kind}`);
+    if (state.kind !== 'waiting' || state.isBrief !== true || poll === BRIEF_POLLS) return state;
+    await staging.mover.clock.sleep(BRIEF_POLL, signal);
+  }
+}
+
+/** @returns undefined unless a usable volume was set aside with the wanted content */
+async function advanceSetAside(usual: Staging, signal: AbortSignal): Promise<Outcome | undefined> {
+  if (usual.place !== undefined) return undefined;
+  for (const aside of namesOfContent(usual.restic)) {
+    const staging = { ...usual, aside };
+    const outcome = await withStagingLock(staging, signal, () => advance(staging, signal));
+    if (outcome.kind !== 'absent') return outcome;
+  }
+  return undefined;
 }

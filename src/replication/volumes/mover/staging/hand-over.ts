@@ -32,8 +32,7 @@ import { KubeError } from '../../../../system/kube/errors.ts';
 import { getOne, patchOne, removeOne } from '../../../../system/kube/requests.ts';
 import { PVCS } from '../../../../system/kube/resource-types.ts';
 import type { StagingProgress } from '../../../volume-requests.ts';
-import { OBJECTIVE_ANNOTATION } from '../../kinds.ts';
-import { ASIDE_LABEL, MOVER_LABEL, REPOSITORY_ANNOTATION } from '../../labels.ts';
+import { ASIDE_LABEL, MOVER_LABEL, OBJECTIVE_ANNOTATION, REPOSITORY_ANNOTATION } from '../../kinds.ts';
 import { deleteVolume, volumeOfClaim } from '../../persistent-volumes.ts';
 import { isKnownToLackBlocks } from '../repository/health.ts';
 import { retire } from './set-aside.ts';
@@ -119,12 +118,8 @@ export async function takeBack(
   if (typeof staged === 'string') return { kind: 'failed', message: staged };
   const { namespace, name, uid } = staged.metadata;
   const ref = { namespace, name, uid, resourceVersion: null };
-  await patchOne(
-    region,
-    volume,
-    { spec: { accessModes: at(staged, 'spec', 'accessModes'), claimRef: ref } },
-    signal,
-  );
+  const spec = { accessModes: at(staged, 'spec', 'accessModes'), claimRef: ref };
+  await patchOne(region, volume, { spec }, signal);
   return { kind: 'waiting', message: 'taking its pre-filled volume back', isBrief: true };
 }
 

@@ -1,5 +1,4 @@
 /** Keeps the staging volumes of a scenario at its newest recovery point, between captures. */
-
 import type { KubeObject } from '../../../../api/object.ts';
 import {
   between,
@@ -13,6 +12,7 @@ import { whyUnmountable } from '../../../../domain/data/mover/disk-format.ts';
 import { explainFailure } from '../../../../domain/data/mover/pod.ts';
 import { earlierRepositories } from '../../../../domain/data/mover/repository.ts';
 import { checkPeriodOf } from '../../../../domain/data/mover/rotation.ts';
+import { lastGoodPointIn } from '../../../../domain/data/mover/set-aside.ts';
 import { failure } from '../../../../domain/data/mover/task.ts';
 import { evidenceOf, type VolumeEvidence } from '../../../../domain/data/mover/volume-evidence.ts';
 import { type Guard, keptPoints, lastGoodPoint } from '../../../../domain/data/points/last-good-data.ts';
@@ -21,24 +21,22 @@ import { hasSpare } from '../../../../domain/data/volumes/requested-strategy.ts'
 import { MOVER_NAMESPACE } from '../../../../domain/objects/own-names.ts';
 import type { PointVolume } from '../../../../domain/objects/point-format/point.ts';
 import type { Keyring } from '../../../../domain/objects/point-format/recovery-key.ts';
-import { listOf } from '../../../../system/kube/requests.ts';
+import { listOf, MAX_PARALLEL_REQUESTS } from '../../../../system/kube/requests.ts';
 import { PVCS } from '../../../../system/kube/resource-types.ts';
+import { inParallel } from '../../../../system/runtime/parallel.ts';
+import type { ComparisonRequest } from '../../../engine.ts';
 import { missingSnapshot, readHealth } from '../../../points/repositories.ts';
-import type { RestoreResult, RestoreResults } from '../../../volume-requests.ts';
-import { hasVolume, isOwnInAnyStore, selectorOf } from '../../kinds.ts';
-import { ASIDE_LABEL, MOVER_LABEL } from '../../labels.ts';
+import type { RestoreResult, RestoreResults, StagingProgress } from '../../../volume-requests.ts';
+import { ASIDE_LABEL, hasVolume, isOwnInAnyStore, MOVER_LABEL, selectorOf } from '../../kinds.ts';
 import { type MaintainContext, orRefusal } from '../../methods/method.ts';
 import { volumeOfClaim } from '../../persistent-volumes.ts';
 import { workloadIn } from '../../place/workloads.ts';
-import type { MoverAccess } from '../access.ts';
-import { admitted } from '../admission.ts';
+import type { MoverAccess, MoverDeps } from '../access.ts';
 import { moverId } from '../marks.ts';
-import { PodWatch, pauseAfter } from '../pod-watch.ts';
-import { REPORT_EVERY } from '../pods.ts';
-import { advance, withStagingLock } from './advance.ts';
+import { admitted, PodWatch, pauseAfter, REPORT_EVERY } from '../pods.ts';
+import { advance, type Outcome, withStagingLock } from './advance.ts';
 import { retire, selectorFor } from './set-aside.ts';
-import { withChosenVolume } from './spare.ts';
-import { stagedClaims, stagingKey, stagingSelector } from './staging.ts';
+import { stagedClaims, stagingKey, stagingSelector, withChosenVolume } from './staging.ts';
 import type { Staging } from './staging-request.ts';
 
 /** A Pod that was evicted or killed is no reason to call the data unprotected. */
@@ -97,13 +95,9 @@ export async function prefill(
         fromRfc3339(source.instant ?? '') ?? mover.clock.now(),
         parseDuration(spec.objectives.rpo) ?? millis(0),
       );
-      return withChosenVolume(staging, hasSpare(source.claim, staging.volumes), signal).then(
-        async (chosen) =>
-          [
-            source,
-            await refresh(await withRelatedLoss(chosen, guard, signal), access, deadline, signal),
-          ] as const,
-      );
+      return withChosenVolume(staging, hasSpare(source.claim, staging.volumes), signal)
+        .then((chosen) => withRelatedLoss(chosen, guard, signal))
+        .then(async (chosen) => [source, await refresh(chosen, access, deadline, signal)] as const);
     }) ?? [],
   );
   // An earlier key's volume stays until its successor is complete, unless that may need its space.
@@ -228,4 +222,55 @@ async function removeUnwanted(
   const place = { mover, creator, region };
   for (const selector of new Set(claims.filter(isUnwanted).map((claim) => selectorFor(claim, place))))
     await retire(selector, keptPoints(guard), place, signal);
+}
+
+/**
+ * Compares the pre-filled volumes with a point during a planned move, and repairs what differs.
+ * See Mover.compareVolumes. @throws KubeError, StoreError
+ */
+export async function comparePrefilled(
+  { since, guard, isDryRun = false, ...request }: ComparisonRequest & Pick<Staging, 'creator' | 'region'>,
+  mover: MoverDeps,
+  signal: AbortSignal,
+): Promise<StagingProgress | undefined> {
+  const { point } = request;
+  const copies = point.manifest.volumes ?? [];
+  const states = await inParallel(copies, MAX_PARALLEL_REQUESTS, async ({ claim: key, restic }) => {
+    const claim = point.object(key);
+    if (restic === undefined || claim === undefined) return [];
+    const [reread, lastGood] = [
+      since === undefined ? undefined : { since },
+      lastGoodPointIn(guard, restic.repository),
+    ];
+    const wanted = { ...request, mover, claim, restic, lastGood, reread, isPlannedMove: true };
+    const state = await compareOne({ ...wanted, purpose: 'Compare' }, isDryRun, signal);
+    return state?.kind !== 'waiting' && state?.kind !== 'failed'
+      ? []
+      : [{ ...state, message: `comparing the pre-filled volume of ${key}: ${state.message}` }];
+  });
+  const open = states.flat();
+  return (
+    open.find((state) => state.kind === 'failed') ??
+    open.find((state) => state.kind === 'waiting' && state.isProgressing === true) ??
+    open[0]
+  );
+}
+
+async function compareOne(
+  wanted: Staging,
+  isDryRun: boolean,
+  signal: AbortSignal,
+): Promise<Outcome | undefined> {
+  const { mover, region, restic } = wanted;
+  // The final copy would repair it while the application is down.
+  const { damage } = await readHealth(mover.store, restic.repository, signal);
+  if (damage !== undefined)
+    return {
+      kind: 'failed',
+      message: explainFailure(failure('RepositoryDamaged', damage), region.name),
+      isDamaged: true,
+    };
+  if (isDryRun) return undefined;
+  const staging = await withChosenVolume(wanted, false, signal);
+  return withStagingLock(staging, signal, () => advance(staging, signal));
 }

@@ -17,8 +17,7 @@ import type { PointManifest, ResticCopy } from '../../../../domain/objects/point
 import type { Cluster } from '../../../../system/kube/cluster.ts';
 import { getOne } from '../../../../system/kube/requests.ts';
 import { PODS } from '../../../../system/kube/resource-types.ts';
-import { type PointOwner, selectorOf } from '../../kinds.ts';
-import { MOVER_LABEL } from '../../labels.ts';
+import { MOVER_LABEL, type PointOwner, selectorOf } from '../../kinds.ts';
 import { moverId } from '../marks.ts';
 import { asideKey, stagedClaims, stagingKey } from './staging.ts';
 

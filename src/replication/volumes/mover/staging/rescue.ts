@@ -13,7 +13,6 @@ import { type BackupOperation, type MoverResult } from '../../../../domain/data/
 import { evidenceOf, namesOfContent } from '../../../../domain/data/mover/volume-evidence.ts';
 import { keptPoints } from '../../../../domain/data/points/last-good-data.ts';
 import { tolerationsFor } from '../../../../domain/data/volumes/scheduling.ts';
-import { snapshotTimeoutOf } from '../../../../domain/data/volumes/snapshots.ts';
 import { mayDelete } from '../../../../domain/executions/deletion/may-delete.ts';
 import { MOVER_NAMESPACE } from '../../../../domain/objects/own-names.ts';
 import type { ResticCopy } from '../../../../domain/objects/point-format/point.ts';
@@ -22,17 +21,16 @@ import { NODES, PODS, PVCS } from '../../../../system/kube/resource-types.ts';
 import { publishedPoint } from '../../../points/points.ts';
 import { readHealth, snapshotsIn } from '../../../points/repositories.ts';
 import type { Tending } from '../../../volume-requests.ts';
-import { hasVolume, selectorOf } from '../../kinds.ts';
-import { ASIDE_LABEL } from '../../labels.ts';
+import { ASIDE_LABEL, hasVolume, selectorOf } from '../../kinds.ts';
 import { orRefusal } from '../../methods/method.ts';
 import { volumeOfClaim } from '../../persistent-volumes.ts';
 import { type MoverAccess, moverAccess, settingsIn } from '../access.ts';
 import { removeStaging } from '../cleanup.ts';
 import { asideOwner, moverMarks, moverSelector } from '../marks.ts';
-import { bandwidthShare, runPod } from '../pods.ts';
+import { backgroundLimits, runPod } from '../pods.ts';
 import { withCleanup } from '../remove.ts';
 import { whyNotWritable } from '../repository/current-repository.ts';
-import { withHealing } from '../repository/healing.ts';
+import { withHealing } from '../repository/removed-snapshots.ts';
 import { abandonedLocks, exclusively, pruneHost } from '../repository/repository-lock.ts';
 import { selectorFor } from './set-aside.ts';
 import { handOversIn, stagedClaims } from './staging.ts';
@@ -143,18 +141,12 @@ async function upload(request: Upload, context: Context, signal: AbortSignal): P
     await removeOne(region, leftOver, signal);
     return 'an earlier mover Pod still has it. It is retried';
   }
-  const result = await exclusively(
-    mover,
-    repository,
-    signal,
-    async () =>
-      (await whyNotWritable(repository, mover, signal)) ??
-      withHealing(mover, repository, signal, (integrity) =>
-        withCleanup(access, moverSelector(creator, 'prune', repository), signal, () =>
-          runUpload(request, integrity, access, context, signal),
-        ),
-      ),
-  );
+  const selector = moverSelector(creator, 'prune', repository);
+  const copy = (integrity: BackupOperation['integrity']) =>
+    withCleanup(access, selector, signal, () => runUpload(request, integrity, access, context, signal));
+  const write = async () =>
+    (await whyNotWritable(repository, mover, signal)) ?? withHealing(mover, repository, signal, copy);
+  const result = await exclusively(mover, repository, signal, write);
   if (typeof result === 'string') return result;
   const discard = (id: string): Promise<unknown> => mover.store.remove(snapshotKey(repository, id), signal);
   for (const id of 'discard' in result ? (result.discard ?? []) : []) await discard(id);
@@ -192,13 +184,7 @@ async function runUpload(
     ...(await abandonedLocks(mover, { creator, repository }, { reachable: [region] }, signal)),
     replaces: { snapshot, fingerprint },
   };
-  const job = {
-    pod,
-    repository,
-    operation,
-    timeout: snapshotTimeoutOf(volumes),
-    bytesPerSecond: bandwidthShare(access),
-  };
+  const job = { pod, repository, operation, ...backgroundLimits(access, volumes) };
   const transfer = { claim, operation: 'Backup', region: region.name } as const;
   return runPod(access, job, { reporting: { scenario: creator.owner, transfer } }, signal);
 }

@@ -122,6 +122,7 @@ function situation(
     secrets: async () => keySecretData(keyringOf([key])),
     slots: createSlots(),
     transfers: createTransfers(clock, () => undefined),
+    autoscalingOf: () => undefined,
     store: { ...EMPTY_STORE, get: async () => new TextEncoder().encode(JSON.stringify({ rotation })) },
     bucket: { gcs: { bucket: 'points' } },
   };

@@ -16,10 +16,9 @@ import { NODES, PERSISTENT_VOLUMES, PVCS } from '../../../../system/kube/resourc
 import type { StagingProgress } from '../../../volume-requests.ts';
 import { ATTACHMENT, CSI_DRIVER, type OwnerMetadata } from '../../kinds.ts';
 import { volumeOfClaim } from '../../persistent-volumes.ts';
-import { removeMoverObjects } from '../remove.ts';
 import { asDevice, createAlias } from '../source-volumes.ts';
 import { nodesUsing } from '../unmounted.ts';
-import { stagingSelector } from './staging.ts';
+import { removeAlias } from './staging.ts';
 import type { Staging } from './staging-request.ts';
 
 const aliasName = ({ metadata }: KubeObject): string => `${metadata.name}-device`;
@@ -46,7 +45,7 @@ export async function deviceClaim(
   if (parts.every((part) => part === undefined))
     await createAlias(asDevice(volume), { region, name, marks, staged }, mover.clock, signal);
   else if (parts.some((part) => part === undefined || part.metadata.deletionTimestamp !== undefined)) {
-    await removeDeviceAlias(staged, staging, signal);
+    await removeAlias(aliasName(staged), staging, signal);
     return { kind: 'waiting', message: 'replacing the alias of its volume' };
   }
   return name;
@@ -84,15 +83,6 @@ export async function releaseDevice(
       message: `waiting for node ${holder.metadata.name} to release its device. If that lasts, check its kubelet and CSI driver`,
     };
   if (!attachesVolumes(driver)) await mover.clock.sleep(RELEASE_MARGIN, signal);
-  await removeDeviceAlias(staged, staging, signal);
+  await removeAlias(aliasName(staged), staging, signal);
   return undefined;
-}
-
-function removeDeviceAlias(staged: KubeObject, staging: Staging, signal: AbortSignal): Promise<void> {
-  return removeMoverObjects(
-    staging.region,
-    stagingSelector(staging),
-    signal,
-    ({ metadata }) => metadata.name === aliasName(staged),
-  );
 }

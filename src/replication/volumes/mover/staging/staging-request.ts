@@ -15,7 +15,7 @@ export interface Staging extends FillRequest {
   /** Set if `restic` is an earlier copy, of the time `asOf`, because the point's own `snapshot` is damaged. */
   readonly insteadOf?: { readonly snapshot: string; readonly asOf: string };
   readonly reread?: Reread | undefined;
-  /** It is the second of the PVC's two volumes; see spare.ts. */
+  /** It is the second of the PVC's two volumes; see staging.ts. */
   readonly isSpare?: boolean;
   /** It is the volume that was set aside with this content. */
   readonly aside?: string | undefined;

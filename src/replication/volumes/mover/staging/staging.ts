@@ -2,11 +2,14 @@
  * A staging volume is a PVC in the mover's namespace that is filled from the repository and later handed over
  * to the application. Pre-filling, failover, DR tests and Restore all use one.
  */
-
 import { arrayAt, fieldsAt, textAt } from '../../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../../api/object.ts';
 import { bytesOf, poolOf } from '../../../../domain/data/mover/admission.ts';
-import { HOLDS_ANNOTATION, isFilled } from '../../../../domain/data/mover/fill-journal.ts';
+import {
+  FILLING_ANNOTATION,
+  HOLDS_ANNOTATION,
+  isFilled,
+} from '../../../../domain/data/mover/fill-journal.ts';
 import { checkPeriodOf, dueAt, isOverdue } from '../../../../domain/data/mover/rotation.ts';
 import { AFTER_LOSS_ANNOTATION, heldContent } from '../../../../domain/data/mover/set-aside.ts';
 import type { StagingAction, StagingGoal } from '../../../../domain/data/mover/staging-action.ts';
@@ -17,6 +20,7 @@ import {
   stagingSize,
 } from '../../../../domain/data/mover/staging-size.ts';
 import { isStagedClaim } from '../../../../domain/data/mover/staging-state.ts';
+import { evidenceOf, sameContentPatch } from '../../../../domain/data/mover/volume-evidence.ts';
 import { driverOf, writableModes } from '../../../../domain/data/volumes/drivers.ts';
 import { folderNaming } from '../../../../domain/data/volumes/folders.ts';
 import { storageClassFor, waitsForConsumer } from '../../../../domain/data/volumes/provisioning.ts';
@@ -30,8 +34,7 @@ import { listOf } from '../../../../system/kube/requests.ts';
 import { PERSISTENT_VOLUMES, PVCS, STORAGE_CLASSES } from '../../../../system/kube/resource-types.ts';
 import { omit } from '../../../objects/editing.ts';
 import { missingSnapshot, readHealth } from '../../../points/repositories.ts';
-import { hasVolume, modeOf } from '../../kinds.ts';
-import { ALIAS_LABEL } from '../../labels.ts';
+import { ALIAS_LABEL, hasVolume, modeOf } from '../../kinds.ts';
 import {
   isProvisionedFor,
   keepVolume,
@@ -39,60 +42,53 @@ import {
   volumeOfClaim,
 } from '../../persistent-volumes.ts';
 import { capacityOf } from '../../region-capacity.ts';
-import { whySecretIsMissing } from '../class-secrets.ts';
 import { moverId, moverMarks, moverSelector, uniqueName } from '../marks.ts';
-import { moverClaim } from '../source-volumes.ts';
-import { hasNoRoom } from './await-room.ts';
+import { removeMoverObjects } from '../remove.ts';
+import { moverClaim, whySecretIsMissing } from '../source-volumes.ts';
 import type { Staging } from './staging-request.ts';
-import { conflictsWithOthers, isOutOfReach, mayGetNode } from './volume-reach.ts';
+import { conflictsWithOthers, hasNoRoom, isOutOfReach, mayGetNode } from './volume-reach.ts';
 
-export const goalOf = ({
-  restic,
-  purpose,
-  reread,
-  claim,
-  insteadOf,
-  point,
-  lastGood,
-  isOnlyCopy,
-  copiedAt,
-  rolledBackAt,
-  aside,
-}: Staging): StagingGoal => ({
-  purpose,
-  snapshot: restic.snapshot,
-  sameAs: restic.sameAs,
-  overlay: restic.overlay,
-  bytes: restic.bytes,
-  sample: restic.sample,
-  excludedPaths: restic.excludedPaths,
-  ...(insteadOf === undefined && { point: point.manifest.name }),
-  lastGood,
-  isOnlyCopy,
-  copiedAt,
-  rolledBackAt,
-  isStoreDown: point.storeProblem !== undefined,
-  isSetAside: aside !== undefined,
-  pointSnapshot: (insteadOf ?? restic).snapshot,
-  claim: `${claim.metadata.namespace}/${claim.metadata.name}`,
-  isForHandOver: purpose !== 'Refresh' && reread === undefined,
-  reread,
-});
+export function goalOf(staging: Staging): StagingGoal {
+  const { restic, purpose, reread, claim, insteadOf, point, lastGood, isOnlyCopy, copiedAt } = staging;
+  const { snapshot, sameAs, overlay, bytes, sample, excludedPaths } = restic;
+  return {
+    purpose,
+    snapshot,
+    sameAs,
+    overlay,
+    bytes,
+    sample,
+    excludedPaths,
+    ...(insteadOf === undefined && { point: point.manifest.name }),
+    lastGood,
+    isOnlyCopy,
+    copiedAt,
+    rolledBackAt: staging.rolledBackAt,
+    isStoreDown: point.storeProblem !== undefined,
+    isSetAside: staging.aside !== undefined,
+    pointSnapshot: (insteadOf ?? restic).snapshot,
+    claim: `${claim.metadata.namespace}/${claim.metadata.name}`,
+    isForHandOver: purpose !== 'Refresh' && reread === undefined,
+    reread,
+  };
+}
+
+export type StagingId = Pick<Staging, 'creator' | 'restic' | 'isSpare' | 'aside'>;
 
 export const asideKey = (content: string): string => `${content}/set-aside`;
 
 /** Stands for the repository in the labels of a staging volume. */
-export function stagingKey({
-  restic,
-  isSpare,
-  aside,
-}: Pick<Staging, 'restic' | 'isSpare' | 'aside'>): string {
+export function stagingKey({ restic, isSpare, aside }: Omit<StagingId, 'creator'>): string {
   if (aside !== undefined) return asideKey(aside);
   return isSpare === true ? `spare:${restic.repository}` : restic.repository;
 }
 
-export const stagingSelector = (staging: Pick<Staging, 'creator' | 'restic' | 'isSpare' | 'aside'>): string =>
+export const stagingSelector = (staging: StagingId): string =>
   moverSelector(staging.creator, 'staging', stagingKey(staging));
+
+/** Removes one alias of a staging volume, with its PVC. @throws KubeError */
+export const removeAlias = (name: string, staging: Staging, signal: AbortSignal): Promise<void> =>
+  removeMoverObjects(staging.region, stagingSelector(staging), signal, (one) => one.metadata.name === name);
 
 /** On a staging PVC that is filled as a device. */
 const BLOCKS_ANNOTATION = 'antipode.dev/blocks';
@@ -282,4 +278,34 @@ export async function refuseSharedFolder(
 ): Promise<string> {
   await keepVolume(volume, region, signal);
   return `in ${region.name}, its new volume shares a folder with PersistentVolume ${owner}, whose files it would overwrite. Use a StorageClass that puts the PVC's name in the path, then delete PVC ${MOVER_NAMESPACE}/${staged.metadata.name}`;
+}
+
+/**
+ * A refresh changes a volume in place, so it is unusable meanwhile. A PVC in `mover.spare` has two staging volumes
+ * that are refreshed in turn, and one of them always has a complete state.
+ * Chooses the volume to work on. The choice stays the same while that work goes on.
+ * @param alternates whether this is a refresh that must leave the newer volume alone
+ * @throws KubeError
+ */
+export async function withChosenVolume(
+  staging: Staging,
+  alternates: boolean,
+  signal: AbortSignal,
+): Promise<Staging> {
+  const { region, restic, mover, volumes } = staging;
+  if ((volumes?.mover?.spare ?? []).length === 0) return staging;
+  const rank = async (isSpare: boolean): Promise<number> => {
+    const labelSelector = stagingSelector({ ...staging, isSpare });
+    if ((await handOversIn(region, labelSelector, signal)).length > 0) return Number.POSITIVE_INFINITY;
+    const [staged] = await stagedClaims(region, labelSelector, signal);
+    if (staged === undefined) return 0;
+    const { [HOLDS_ANNOTATION]: holds, [FILLING_ANNOTATION]: filling } = staged.metadata.annotations ?? {};
+    if ((holds ?? filling) === restic.snapshot) return Number.MAX_VALUE;
+    if (sameContentPatch(staged, restic) !== undefined) return Number.MAX_SAFE_INTEGER;
+    const { startedAt = 0 } = evidenceOf(staged, mover.clock.now());
+    // A refresh continues an incomplete volume, or else takes the older one. An execution takes the newer one.
+    return alternates && holds !== undefined ? -startedAt : startedAt + 1;
+  };
+  const [first, spare] = await Promise.all([rank(false), rank(true)]);
+  return { ...staging, isSpare: spare > first };
 }

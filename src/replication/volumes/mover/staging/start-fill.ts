@@ -36,22 +36,21 @@ import { namesPvc } from '../../../../domain/data/volumes/surviving-volume.ts';
 import { HOST_LABEL, isSchedulableNode } from '../../../../domain/objects/nodes.ts';
 import { describeMissingKey, findKey } from '../../../../domain/objects/point-format/recovery-key.ts';
 import { getOne, listOf, patchOne } from '../../../../system/kube/requests.ts';
-import { NODES, PERSISTENT_VOLUMES, PODS, STORAGE_CLASSES } from '../../../../system/kube/resource-types.ts';
+import { NODES, PERSISTENT_VOLUMES, PODS } from '../../../../system/kube/resource-types.ts';
 import { omit } from '../../../objects/editing.ts';
 import type { StagingProgress } from '../../../volume-requests.ts';
 import { hasVolume, selectorOf } from '../../kinds.ts';
-import { volumeOfClaim } from '../../persistent-volumes.ts';
+import { isRetained, storageClassNamed, volumeOfClaim } from '../../persistent-volumes.ts';
 import { workloadIn } from '../../place/workloads.ts';
 import { capacityOf } from '../../region-capacity.ts';
 import { type MoverAccess, moverAccess } from '../access.ts';
 import { moverMarks } from '../marks.ts';
 import { bandwidthShare } from '../pods.ts';
 import { asDevice, createAlias } from '../source-volumes.ts';
-import { isUntied } from './await-room.ts';
 import { deviceClaim } from './staged-device.ts';
 import { goalOf, stagedClaims, stagingKey, stagingSelector } from './staging.ts';
 import type { Staging } from './staging-request.ts';
-import { besideReplaced, mayGetNode, stagedRelatives, surroundingsOf } from './volume-reach.ts';
+import { besideReplaced, isUntied, mayGetNode, stagedRelatives, surroundingsOf } from './volume-reach.ts';
 import { startFillTask, waitAfterFill } from './waiting-filler.ts';
 
 export const seedName = (staged: KubeObject): string => `${staged.metadata.name}-seed`;
@@ -91,13 +90,9 @@ export async function startFill(
   const key = `placement ${region.name} ${selectorOf(creator, 'staging')}`;
   return mover.slots.run({ key, limit: 1 }, signal, async () => {
     const scheduling = await schedulingOfFirstPod(staged, staging, signal);
-    return scheduling === undefined
-      ? {
-          kind: 'waiting',
-          message: 'waiting for another volume of its workload to be provisioned',
-          isQueued: true,
-        }
-      : launch(action, scheduling, access, staging, signal);
+    if (scheduling !== undefined) return launch(action, scheduling, access, staging, signal);
+    const message = 'waiting for another volume of its workload to be provisioned';
+    return { kind: 'waiting', message, isQueued: true };
   });
 }
 
@@ -161,13 +156,9 @@ async function launch(
     isFirstAttempt && staging.place === undefined
       ? await seedFor(staged, scheduling, staging, signal)
       : undefined;
+  const seedAlias = { region, name: seedName(staged), marks };
   if (old !== undefined)
-    await createAlias(
-      blocks === undefined ? old : asDevice(old),
-      { region, name: seedName(staged), marks },
-      mover.clock,
-      signal,
-    );
+    await createAlias(blocks === undefined ? old : asDevice(old), seedAlias, mover.clock, signal);
   const seed = old && seedName(staged);
   const common = {
     snapshot,
@@ -209,8 +200,7 @@ export async function serverFoldersOf(
   { region, volumes }: Pick<Staging, 'region' | 'volumes'>,
   signal: AbortSignal,
 ): Promise<string[]> {
-  const name = textAt(staged, 'spec', 'storageClassName') ?? '';
-  const storageClass = name === '' ? undefined : await getOne(region, STORAGE_CLASSES, { name }, signal);
+  const storageClass = await storageClassNamed(textAt(staged, 'spec', 'storageClassName'), region, signal);
   return [...driverProperties(textAt(storageClass, 'provisioner'), volumes).serverFolders];
 }
 
@@ -249,13 +239,9 @@ async function oldVolume(
       (b.metadata.creationTimestamp ?? '').localeCompare(a.metadata.creationTimestamp ?? ''),
     );
   if (newest === undefined) return undefined;
-  return podsUsingPvc(name, await listOf(region, PODS, { namespace }, signal)).length === 0
-    ? newest
-    : undefined;
+  const users = podsUsingPvc(name, await listOf(region, PODS, { namespace }, signal));
+  return users.length === 0 ? newest : undefined;
 }
-
-const isRetained = (volume: KubeObject): boolean =>
-  textAt(volume, 'spec', 'persistentVolumeReclaimPolicy') === 'Retain';
 
 /** @returns undefined while a related volume is being provisioned */
 async function schedulingOfFirstPod(

@@ -132,12 +132,8 @@ export async function startFillTask(
     try {
       const pod = await startWithTask(access, { ...job.pod, waiting: settings.waiting }, task, signal);
       const filler = new WaitingMover(access, dutyOf(pod, taskId, access), wait);
-      return mover.waiting.add(staging, {
-        kind: 'Filler',
-        pod: filler,
-        podUid: pod.metadata.uid,
-        hasRefreshed,
-      });
+      const podUid = pod.metadata.uid;
+      return mover.waiting.add(staging, { kind: 'Filler', pod: filler, podUid, hasRefreshed });
     } catch (error) {
       if (!(error instanceof KubeError) || !isRejection(error)) throw error;
       mover.log.warn({ cluster: region.name, error: error.message }, 'a waiting mover was refused');
