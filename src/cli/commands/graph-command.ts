@@ -1,11 +1,12 @@
 /** `antipode graph`: shows the published graph of a scenario. */
+
 import type { DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
-import { describeMissingDependency } from '../../domain/data/platform/missing-dependency.ts';
 import { newestFirst } from '../../domain/data/points/point-order.ts';
 import { renderDot, renderJson, renderMermaid } from '../../domain/graph/render/diagram.ts';
 import { type GraphRecord, omissionText } from '../../domain/graph/render/record.ts';
 import { count } from '../../domain/graph/render/text.ts';
 import { renderTree } from '../../domain/graph/render/tree.ts';
+import { describeFinding } from '../../domain/records/scenario/feasibility-finding.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { noScenario } from '../connection/find-namespace.ts';
 import {
@@ -71,7 +72,7 @@ async function showGraph(
     ...directionNotes(found.status.acceptedSpec, found.status),
     ...ageNotes(record, found.status),
     ...(found.status.graph?.warnings ?? []),
-    ...(found.status.feasibility?.notes ?? []).map(describeMissingDependency),
+    ...(found.status.feasibility?.notes ?? []).map(describeFinding),
     ...(format === 'mermaid' && record.edges.length > MERMAID_EDGES ? [TOO_MANY_EDGES] : []),
     // The tree format already includes this note.
     ...(omission === undefined || format === 'tree' ? [] : [omission]),

@@ -7,7 +7,6 @@
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { firstLines } from '../../domain/base/first-few.ts';
-import { describeMissingDependency } from '../../domain/data/platform/missing-dependency.ts';
 import { compileTransforms } from '../../domain/data/transforms/compile.ts';
 import {
   describeAddressUses,
@@ -15,6 +14,7 @@ import {
 } from '../../domain/executions/feasibility/source-region/addresses.ts';
 import { count, type Style } from '../../domain/graph/render/text.ts';
 import { wrapText } from '../../domain/graph/render/tree.ts';
+import { describeFinding } from '../../domain/records/scenario/feasibility-finding.ts';
 import { describeFailure, transformForRecovery } from '../../replication/points/transformed-point.ts';
 import { expectedChanges, withoutKeptIps } from '../../replication/restore/expected-changes.ts';
 
@@ -99,7 +99,7 @@ export function restoreNotes(
       one.kind === 'PersistentVolumeClaim' ? [] : expectedChanges(one, { manifest }),
     ),
     ...describeAddressUses(uses, { source: source.region, recovery: recovery.region }),
-  ].map(describeMissingDependency);
+  ].map(describeFinding);
 }
 
 /** Maximum lines per list in text output. JSON output is complete. */

@@ -2,6 +2,7 @@
  * Reconciles a DRExecution of kind Inspect: offers its diff, listing or file for download, and records whether it was
  * delivered. It shows only what the scenario may restore in its active region.
  */
+
 import { type KubeObject, parseRefKey } from '../../api/object.ts';
 import { drExecutionKind } from '../../api/v1alpha1/dr-execution.ts';
 import type { InspectRequest } from '../../api/v1alpha1/dr-execution-control.ts';
@@ -10,7 +11,6 @@ import type { PointStatus } from '../../api/v1alpha1/dr-scenario-points.ts';
 import { withConditions } from '../../domain/base/conditions.ts';
 import { counted } from '../../domain/base/first-few.ts';
 import { elapsed, fromRfc3339, millis, minutes, seconds, toRfc3339 } from '../../domain/base/time.ts';
-import { describeMissingDependency } from '../../domain/data/platform/missing-dependency.ts';
 import { inStoreOf } from '../../domain/data/points/point-data.ts';
 import { type Refusal, refuse, scenarioNotFound } from '../../domain/executions/admission/admit.ts';
 import {
@@ -21,6 +21,7 @@ import {
 } from '../../domain/executions/admission/choose-point.ts';
 import { whyNoFiles } from '../../domain/executions/pvc-restore.ts';
 import type { PointManifest } from '../../domain/objects/point-format/point.ts';
+import { describeFinding } from '../../domain/records/scenario/feasibility-finding.ts';
 import { oriented, transformsOfHistory } from '../../domain/records/scenario/reverse-replication.ts';
 import type { OpenPoint } from '../../replication/engine.ts';
 import type { Offer } from '../../replication/inspect/downloads.ts';
@@ -132,7 +133,7 @@ async function open(
 
 const denialOf = ({ manifest: { leftOut, lacks = [] } }: OpenPoint, key: string): string | undefined =>
   leftOut.some((left) => left.key === key && left.reason === 'AccessDenied')
-    ? lacks.filter(({ object }) => object === key).map(describeMissingDependency)[0]
+    ? lacks.filter(({ object }) => object === key).map(describeFinding)[0]
     : undefined;
 
 async function* files(

@@ -6,7 +6,6 @@
 import type { StoreSpec } from '../../../api/v1alpha1/dr-scenario-store.ts';
 import { isRestoreHook } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import { toRfc3339 } from '../../../domain/base/time.ts';
-import { describeMissingDependency } from '../../../domain/data/platform/missing-dependency.ts';
 import { isDataElsewhere, pointData } from '../../../domain/data/points/point-data.ts';
 import { type Admission, type Refusal, refuse } from '../../../domain/executions/admission/admit.ts';
 import { describeUnverifiedPoint } from '../../../domain/executions/admission/choose-point.ts';
@@ -15,6 +14,7 @@ import { namedIn, unmatchedNames } from '../../../domain/executions/exclusions.t
 import { outageStartOf, writesEndOf } from '../../../domain/executions/health/observed-outage.ts';
 import type { PointManifest } from '../../../domain/objects/point-format/point.ts';
 import { type ExecutionPlan, hasTrait, moves } from '../../../domain/records/journal/plan-kind.ts';
+import { describeFinding } from '../../../domain/records/scenario/feasibility-finding.ts';
 import type { DrTest } from '../../../domain/records/scenario/test-namespace.ts';
 import type { OpenPoint } from '../../../replication/engine.ts';
 import { chosenPoint, renamedBy } from '../../../replication/points/wanted-point.ts';
@@ -66,7 +66,7 @@ function refusalOf(
   // An execution that may restore nothing, or not what it names, must not succeed.
   const needed = permitted.objects.length === 0 ? [...denied] : namedIn(objects, opened, renamed);
   const lacking = permitted.lacks?.find(({ object }) => denied.has(object) && needed.includes(object));
-  if (lacking !== undefined) return refuse('AccessDenied', describeMissingDependency(lacking));
+  if (lacking !== undefined) return refuse('AccessDenied', describeFinding(lacking));
   const [left] = unmatchedNames(leaveOut, opened, renamed);
   if (left !== undefined) {
     const message = `spec.leaveOut lists ${left}, which is not in recovery point ${name}: use the form Kind/namespace/name, as in the step IDs, or remove the entry`;

@@ -5,6 +5,3 @@
 import type { PointManifest } from '../../objects/point-format/point.ts';
 
 export type MissingDependency = NonNullable<PointManifest['lacks']>[number];
-
-export const describeMissingDependency = ({ object, message, remedy }: MissingDependency): string =>
-  `${object}: ${message} (${remedy})`;

@@ -1,6 +1,8 @@
-import { describe, expect, test } from 'vitest';
+import { describe, expect, it, test } from 'vitest';
+import { aDataVolume, aVm, MAC } from '../../../../test/support/kubevirt.ts';
 import { anObject, aWorkload } from '../../../../test/support/objects.ts';
 import type { KubeObject } from '../../../api/object.ts';
+import { VM } from '../../objects/kubevirt/kinds.ts';
 import { isolated } from './isolate-object.ts';
 
 const NONE: ReadonlySet<string> = new Set();
@@ -110,4 +112,40 @@ describe('in a DR test', () => {
     const web = aWorkload('Deployment', 'shop/web');
     expect(inDrTest(web)).toEqual(web);
   });
+});
+
+const inTest = (template: object) => isolated(aVm('shop/db', { template }), new Set([VM]));
+
+it('keeps its disks and the Pod network, without its MAC address', () => {
+  const volumes = [
+    { name: 'root', dataVolume: { name: 'root' } },
+    { name: 'init', cloudInitNoCloud: {} },
+  ];
+  const [pod, vlan] = [
+    { name: 'pod', pod: {} },
+    { name: 'vlan', multus: { networkName: 'production' } },
+  ];
+  const interfaces = [
+    { name: 'vlan', bridge: {} },
+    { name: 'pod', macAddress: MAC },
+  ];
+
+  expect(inTest({ volumes, networks: [vlan, pod], domain: { devices: { interfaces } } })).toHaveProperty(
+    'object.spec.template.spec',
+    { volumes, networks: [pod], domain: { devices: { interfaces: [{ name: 'pod' }] } } },
+  );
+});
+
+it.each([
+  { volumes: [{ name: 'root', hostDisk: {} }] },
+  { domain: { devices: { hostDevices: [{ name: 'nic' }] } } },
+])('is omitted with %j', (template) => {
+  expect(inTest(template).kind).toBe('left-out');
+});
+
+it('has its DataVolumes only if VMs are allowed', () => {
+  expect([[VM], []].map((kinds) => isolated(aDataVolume('shop/root'), new Set(kinds)).kind)).toEqual([
+    'isolated',
+    'left-out',
+  ]);
 });

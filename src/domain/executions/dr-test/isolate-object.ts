@@ -2,11 +2,9 @@
  * Transforms an object for a DR test so that it cannot affect production. Objects that could act outside the test,
  * or on behalf of the live application, are omitted with a reason, because the test does not cover them. Pure.
  */
-
-import { arrayAt, type Fields, fieldsAt, isFields, numberAt, omit, textAt } from '../../../api/fields.ts';
+import { arrayAt, at, type Fields, fieldsAt, isFields, numberAt, omit, textAt } from '../../../api/fields.ts';
 import { groupOf, type KubeObject } from '../../../api/object.ts';
 import { withField } from '../../data/standby/inert.ts';
-import { OWN_VM_VOLUMES, podNetworkOnly, VM_PARTS } from '../../graph/kubevirt/test-copy.ts';
 import { IDENTITY_ANNOTATIONS } from '../../objects/cloud-identity.ts';
 import {
   type Setting,
@@ -14,9 +12,49 @@ import {
   withoutExternalAddress,
 } from '../../objects/external-effects.ts';
 import { isCustom, kindOf } from '../../objects/kinds.ts';
-import { VM } from '../../objects/kubevirt/kinds.ts';
+import { DATA_VOLUME, VM } from '../../objects/kubevirt/kinds.ts';
 import { podTemplatesOf } from '../../objects/pod-template.ts';
 import { untracked } from './test-metadata.ts';
+
+const TEMPLATE = ['spec', 'template', 'spec'] as const;
+const INTERFACES = [...TEMPLATE, 'domain', 'devices', 'interfaces'] as const;
+
+/** A test that may restore VMs may restore these too. */
+const VM_PARTS: readonly string[] = [
+  DATA_VOLUME,
+  'VirtualMachineInstancetype.instancetype.kubevirt.io',
+  'VirtualMachinePreference.instancetype.kubevirt.io',
+];
+
+/** The volume types that come from an image, the VM's spec or its own namespace. */
+const OWN_VM_VOLUMES: readonly string[] = [
+  'cloudInitConfigDrive',
+  'cloudInitNoCloud',
+  'containerDisk',
+  'dataVolume',
+  'downwardMetrics',
+  'emptyDisk',
+  'memoryDump',
+  'serviceAccount',
+  'sysprep',
+];
+
+/**
+ * What a VirtualMachine may keep in a DR test.
+ * Removes the Multus networks, which a NetworkPolicy cannot isolate. Also removes the MAC addresses, because
+ * KubeMacPool would refuse them to the VM of a real failover.
+ */
+function podNetworkOnly(vm: KubeObject): readonly Setting[] {
+  const networks = arrayAt(vm, ...TEMPLATE, 'networks').filter((network) => at(network, 'pod') !== undefined);
+  const interfaces = arrayAt(vm, ...INTERFACES)
+    .filter(isFields)
+    .filter(({ name }) => networks.some((network) => textAt(network, 'name') === name))
+    .map(({ macAddress: _mac, ...rest }) => rest);
+  return [
+    { path: [...TEMPLATE, 'networks'], value: networks },
+    { path: INTERFACES, value: interfaces },
+  ];
+}
 
 export type Isolated =
   | { readonly kind: 'isolated'; readonly object: KubeObject }

@@ -7,7 +7,7 @@ import { type FindingReason, findingReason } from '../../../api/v1alpha1/dr-scen
 import { counted, firstFew, firstLines } from '../../base/first-few.ts';
 import { sumOf } from '../../base/quantity.ts';
 import { formatDuration, type Millis, millis, nearestRank, seconds, toSeconds } from '../../base/time.ts';
-import { describeMissingDependency, type MissingDependency } from '../../data/platform/missing-dependency.ts';
+import { type MissingDependency } from '../../data/platform/missing-dependency.ts';
 import type { SnapshotLimit } from '../../data/volumes/snapshots.ts';
 import { describeFinding, type Finding } from '../../records/scenario/feasibility-finding.ts';
 import { shortestRpo } from '../protection/capture-schedule.ts';
@@ -155,7 +155,7 @@ function missingDependencyParts(lacks: readonly MissingDependency[]): readonly s
   if (first === undefined) return [];
   const names = others.map(({ object }) => object);
   const more = names.length === 0 ? [] : [`also missing: ${firstFew(names, MAX_LISTED)}`];
-  return [`missing dependency ${describeMissingDependency(first)}`, ...more];
+  return [`missing dependency ${describeFinding(first)}`, ...more];
 }
 
 function predicted({ p50, p95, basis }: Forecast): string {

@@ -11,8 +11,8 @@ import { promisify } from 'node:util';
 import { decode, encode } from 'dns-packet';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { dnsAliases } from '../../../domain/executions/dr-test/isolation-helper.ts';
-import { namesCommand } from '../../../domain/executions/dr-test/original-names.ts';
 import { HELPER_ADDRESS, PINNED_HOSTS } from '../../../domain/executions/dr-test/program-contract.ts';
+import { namesCommand } from '../../../domain/executions/dr-test/test-names.ts';
 import { type DnsProxy, serveDns } from './dns-proxy.ts';
 
 const host = '127.0.0.1';

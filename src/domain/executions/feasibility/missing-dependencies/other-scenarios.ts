@@ -1,10 +1,8 @@
 /** Judges a missing dependency across the region: a recovery point cannot know what other scenarios bring. Pure. */
+
 import { parseRefKey } from '../../../../api/object.ts';
 import { indexBy } from '../../../base/alike.ts';
-import {
-  describeMissingDependency,
-  type MissingDependency,
-} from '../../../data/platform/missing-dependency.ts';
+import { type MissingDependency } from '../../../data/platform/missing-dependency.ts';
 import {
   currentNamespaces,
   directionOf,
@@ -13,6 +11,7 @@ import {
   scenarioKeyOf,
   specOf,
 } from '../../../records/scenario/facts.ts';
+import { describeFinding } from '../../../records/scenario/feasibility-finding.ts';
 
 /** Returns the keys of the other scenarios that protect the dependency's namespace between the same two regions. */
 export type Providers = (dependency: Pick<MissingDependency, 'object' | 'providedBy'>) => readonly string[];
@@ -57,7 +56,7 @@ export function missingWarnings(
   return missing.flatMap((dependency) => {
     // A denial by the access rules is always reported as such.
     const providers = dependency.providedBy === undefined ? [] : providersOf(dependency);
-    if (providers.length === 0) return `Missing: ${describeMissingDependency(dependency)}.`;
+    if (providers.length === 0) return `Missing: ${describeFinding(dependency)}.`;
     return providers.some((key) => coming.has(key))
       ? []
       : `Missing: ${dependency.object}: another scenario protects namespace ${dependency.providedBy}, but has not restored it here (move that scenario too, or check its report).`;
