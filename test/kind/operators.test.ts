@@ -64,7 +64,8 @@ async function untilWorkingIn(cluster: Cluster): Promise<void> {
 
 /** @returns the acknowledged records that the region lacks */
 async function lostIn(cluster: Cluster, application: Application): Promise<number[]> {
-  const acknowledged = [...(writers.get(application)?.acknowledged ?? [])];
+  const readable = Date.now() - (application.unsavedMillis ?? 0);
+  const acknowledged = (writers.get(application)?.acknowledged ?? []).filter((record) => record < readable);
   const kept = new Set(await (await application.recordsIn?.(cluster))?.read());
   const lost = acknowledged.filter((record) => !kept.has(record));
   console.log(application.namespaces[0], { acknowledged: acknowledged.length, lost: lost.length });

@@ -16,7 +16,7 @@ export interface Application {
   /** The application's namespace, and its operator's if that is another. Each gets a scenario. */
   readonly namespaces: readonly [string, ...string[]];
   readonly recordsIn?: (region: Cluster) => Promise<Records>;
-  /** How long it keeps acknowledged records only in memory. */
+  /** How long it may keep an acknowledged record in a buffer, where reads and copies miss it. */
   readonly unsavedMillis?: number;
   /** Checks that the operator does new work. */
   readonly expectWorking?: (region: Cluster) => Promise<void>;
