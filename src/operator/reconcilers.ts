@@ -147,7 +147,7 @@ export function createReconcilers(
       secrets,
       random,
       signingKey: signingKeys(objective, namespace),
-      allowedUrls: (namespace: string) => receiversFor({ namespace, policy: options.access }),
+      allowedUrls: (team: string) => receiversFor({ namespace: team, policy: options.access }),
       network: outside.network,
       openBucket: outside.openBucket,
       objectiveUid,

@@ -72,11 +72,11 @@ it('recognises exclusions written in kubectl notation', () => {
 });
 
 it('adds and removes exclusions without changing other entries', () => {
-  const web = ['Deployment.apps/shop/web', 'Service/shop/web'];
-  const without = withObjects(['secrets/shop/old'], web, true);
+  const ofWeb = ['Deployment.apps/shop/web', 'Service/shop/web'];
+  const without = withObjects(['secrets/shop/old'], ofWeb, true);
 
-  expect(without).toEqual(['secrets/shop/old', ...web]);
-  expect(withObjects(without, web, true)).toEqual(without);
-  expect(withObjects(without, web, false)).toEqual(['secrets/shop/old']);
-  expect(withObjects(['deploy/shop/web'], web, false)).toEqual([]);
+  expect(without).toEqual(['secrets/shop/old', ...ofWeb]);
+  expect(withObjects(without, ofWeb, true)).toEqual(without);
+  expect(withObjects(without, ofWeb, false)).toEqual(['secrets/shop/old']);
+  expect(withObjects(['deploy/shop/web'], ofWeb, false)).toEqual([]);
 });

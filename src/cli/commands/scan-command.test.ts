@@ -14,19 +14,18 @@ import { scan, scanText, startingPolicy, veleroPolicy } from './scan-command.ts'
 /** The mover's cycle on cloud-like storage, from docs/reference/performance.md. */
 const CLOUD_CAPTURE = seconds(125);
 
-const text = startingPolicy({
+const filledIn = startingPolicy({
   ...scanCluster([]),
   undecided: ['velero'],
   monthly: {},
   objects: { keys: [], include: [], presumedComponents: {} },
 }).replaceAll(/\b[A-Z_]{6,}\b/g, (word) => word.toLowerCase().replace('_', '-'));
-const spec = drPolicySpec.parse(at(load(text), 'spec'));
-const { template, tiers } = spec;
+const starting = drPolicySpec.parse(at(load(filledIn), 'spec'));
 
 test('the starting policy neither copies nor ignores an add-on that has data beside it', () => {
   const [velero, shop] = ['velero', 'shop'].map((name) => {
     const namespace = { name, labels: { 'kubernetes.io/metadata.name': name } };
-    return [tierIndexOf(namespace, spec) >= 0, whyIgnored(namespace, spec.namespaces?.ignore)];
+    return [tierIndexOf(namespace, starting) >= 0, whyIgnored(namespace, starting.namespaces?.ignore)];
   });
 
   expect([velero, shop]).toEqual([
@@ -36,10 +35,10 @@ test('the starting policy neither copies nor ignores an add-on that has data bes
 });
 
 test('the starting policy leaves every setting of its scenarios to the defaults', () => {
-  expect(template).toBeUndefined();
+  expect(starting.template).toBeUndefined();
 });
 
-test.each(tiers)('cloud storage can hold the RPO of its tier $name', ({ objectives }) => {
+test.each(starting.tiers)('cloud storage can hold the RPO of its tier $name', ({ objectives }) => {
   expect(parseDuration(objectives.rpo)).toBeGreaterThanOrEqual(shortestRpo(CLOUD_CAPTURE));
 });
 

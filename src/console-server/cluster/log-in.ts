@@ -98,8 +98,8 @@ export async function logIn(
 ): Promise<void> {
   const { headers } = request;
   const { host = '', origin = '' } = headers;
-  const form = new URLSearchParams(await readBody(request));
-  const typed = form.get('namespace') ?? '';
+  const fields = new URLSearchParams(await readBody(request));
+  const typed = fields.get('namespace') ?? '';
   const wrong = (problem: string, name?: string): void =>
     sendLogIn(response, 400, { problem, namespace: typed, name });
   if (origin.startsWith('http:') && !isLocal(host)) return wrong(NOT_ENCRYPTED);
@@ -107,7 +107,7 @@ export async function logIn(
   const isProxied = caller?.by === 'header';
   const token = isProxied
     ? ({ kind: 'entered', value: caller.token } as const)
-    : parseTokenInput(form.get('token') ?? '');
+    : parseTokenInput(fields.get('token') ?? '');
   if (token.kind === 'wrong') return wrong(token.message);
   const identity = await identifyToken(token.value, transport);
   if (identity.kind !== 'known') return refuse(response, identity, { namespace: typed, isProxied });

@@ -172,19 +172,19 @@ async function* diff(
   reading: Reading,
   signal: AbortSignal,
 ): AsyncIterable<Uint8Array> {
-  const before = await open(from, reading, signal);
-  const after: State = to === undefined ? await liveState(reading, signal) : await open(to, reading, signal);
+  const earlier = await open(from, reading, signal);
+  const later: State = to === undefined ? await liveState(reading, signal) : await open(to, reading, signal);
   const digestsOf = ({ manifest }: State): ReadonlyMap<string, string> =>
     new Map(manifest.objects.map(({ key, digest }) => [key, digest]));
-  const [left, right] = [digestsOf(before), digestsOf(after)];
+  const [left, right] = [digestsOf(earlier), digestsOf(later)];
   const denied = new Set(
-    [before, after].flatMap(({ manifest }) =>
+    [earlier, later].flatMap(({ manifest }) =>
       manifest.leftOut.flatMap(({ key, reason }) => (reason === 'AccessDenied' ? [key] : [])),
     ),
   );
   for (const key of [...new Set([...left.keys(), ...right.keys()])].toSorted())
     if (left.get(key) !== right.get(key) && !denied.has(key))
-      yield Buffer.from(objectDiff(key, before.object(key), await after.object(key)));
+      yield Buffer.from(objectDiff(key, earlier.object(key), await later.object(key)));
   if (denied.size > 0)
     yield Buffer.from(
       `not compared: ${counted(denied.size, 'object')} that the access rules do not allow you to restore\n`,

@@ -100,7 +100,7 @@ describe('source problem', () => {
     return sourceProblem(inputs, { activeRegion, running: undefined }, shopSpec, now);
   }
 
-  const statusFor = (source: Partial<RegionView>): DRScenarioStatus => ({
+  const statusWith = (source: Partial<RegionView>): DRScenarioStatus => ({
     observedProblems: withTimes([problemFor(source)], {}, now),
   });
 
@@ -113,14 +113,14 @@ describe('source problem', () => {
     ['keeps rejecting the operator', 'SourceRejects', { ...unreachableFor(25), isRejected: true }],
     ['is Failed', 'SourceFailed', { verdict: 'Failed' }],
   ])('a source that %s has the reason %s', ([, reason, source]) => {
-    const gaps = protectionGaps({ spec: shopSpec, status: statusFor(source), recovery: undefined, now });
+    const gaps = protectionGaps({ spec: shopSpec, status: statusWith(source), recovery: undefined, now });
 
     expect(problemFor(source)?.reason).toBe(reason);
     expect(gaps.some(({ kind }) => kind === 'SourceLost')).toBe(reason !== undefined);
   });
 
   test('it lasts until the source answers or the application has left', () => {
-    const lost = statusFor({ verdict: 'Failed' });
+    const lost = statusWith({ verdict: 'Failed' });
 
     expect(problemFor(unreachableFor(1), lost)?.reason).toBe('SourceUnreachable');
     expect(problemFor({}, lost)).toBeUndefined();
@@ -133,7 +133,7 @@ describe('source problem', () => {
         { ...aCondition('Replicated', 'Unknown', replicated), lastTransitionTime: '2030-01-01T00:00:00Z' },
         aCondition('AutomaticFailover', 'False', 'ManualMode'),
       ];
-      const status = { ...statusFor(source), conditions: others };
+      const status = { ...statusWith(source), conditions: others };
       return scenarioNotifications({ ...aScenarioInputs().object, spec: shopSpec, status });
     };
 

@@ -166,10 +166,10 @@ function describeAll({ volumes, record: { volumesWithoutData } }: SourceView): r
 }
 
 function describe(volume: PointVolume, isMissing: boolean): VolumeStatus {
-  const { claim, strategy, reason, instant, restic } = volume;
+  const { claim, strategy, reason, instant: asOf, restic } = volume;
   const { preparedBy, pausedMillis, snapshotMillis, slowSnapshots } = volume;
   const database = databaseStatus(volume);
-  const isCaptured = isCopied(volume) && (instant !== undefined || volume.volume !== undefined);
+  const isCaptured = isCopied(volume) && (asOf !== undefined || volume.volume !== undefined);
   const usesSnapshot = isCaptured && (restic === undefined || restic.sourceSnapshot !== undefined);
   const snapshotDriver = usesSnapshot ? textAt(volume.volume?.spec, 'csi', 'driver') : undefined;
   return {
@@ -177,7 +177,7 @@ function describe(volume: PointVolume, isMissing: boolean): VolumeStatus {
     strategy,
     reason,
     ...(strategy === 'Exclude' && !isMissing && { hasData: false }),
-    ...definedFields({ instant, preparedBy, pausedMillis, database, snapshotDriver, snapshotMillis }),
+    ...definedFields({ instant: asOf, preparedBy, pausedMillis, database, snapshotDriver, snapshotMillis }),
     ...definedFields({ slowSnapshots: slowSnapshots?.message, snapshotLocation: volume.snapshot?.location }),
     ...(volume.carriedFrom !== undefined && { copyError: volume.copyError }),
     ...(isCaptured && { consistency: volume.consistency ?? 'Crash' }),
