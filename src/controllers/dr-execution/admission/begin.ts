@@ -49,10 +49,9 @@ import { readPoint, reasonOf, waitingFor, waitingToRead } from '../open-point.ts
 import { requestOf } from '../running/running-status.ts';
 import { publish } from '../status.ts';
 import { regionalCopyWarnings, withRegionalCopy } from '../store-or-region.ts';
-import { decideAdmission } from './admission.ts';
+import { decideAdmission, referToOtherPoint } from './admission.ts';
 import { checkStore } from './check-store.ts';
 import { checkNotRunBefore, runsOnlyOnce } from './earlier-run.ts';
-import { referToOtherPoint } from './find-object.ts';
 import { type AdmissionWorld, gatherAdmission } from './gather-admission.ts';
 import { waitForMissedMove } from './missed-moves.ts';
 import { type Admitted, planExecution } from './plan-execution.ts';

@@ -3,6 +3,7 @@
  * no workload in the point keeps running, such as those created by an operator or a schedule, run at the very end.
  * Hooks run in the background (hook-runs.ts), and may run again if another process resumes the execution.
  */
+
 import type { HookSpec } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import { drTestNamespace } from '../../../domain/data/transforms/test-namespaces.ts';
 import { keepsPodsRunning, podTemplatesOf } from '../../../domain/objects/pod-template.ts';
@@ -14,6 +15,7 @@ import type { HookOutcome } from '../../../replication/hooks/run-hooks.ts';
 import { recoveryNamespace } from '../../../replication/points/transformed-point.ts';
 import { stepState } from '../cache.ts';
 import type { RestoreContext } from './in-region.ts';
+import type { StepContext } from './step.ts';
 
 export interface HookContext {
   readonly plan: ExecutionPlan;
@@ -80,10 +82,8 @@ function withHooks(
   const outcomes = run(hooks);
   if (outcomes === undefined) {
     const names = hooks.map(({ name }) => name).join(', ');
-    return {
-      kind: pendingKind,
-      message: `${observation}; running ${hooks.length === 1 ? 'hook' : 'hooks'} ${names}`,
-    };
+    const noun = hooks.length === 1 ? 'hook' : 'hooks';
+    return { kind: pendingKind, message: `${observation}; running ${noun} ${names}` };
   }
   const failure = outcomes.find((outcome) => outcome.kind === 'failed');
   const isAllDone = outcomes.every((outcome) => outcome.kind === 'succeeded');
@@ -128,14 +128,8 @@ const matchesTemplate = ({ namespace, podSelector }: HookSpec, template: Templat
   Object.entries(podSelector).every(([label, value]) => template.labels[label] === value);
 
 /** Builds the context in which the hooks of one step run. */
-export function hookContextOf({
-  step,
-  world,
-  point,
-  target,
-  cache,
-  deps,
-}: Pick<RestoreContext, 'step' | 'world' | 'point' | 'target' | 'cache' | 'deps'>): HookContext {
+export function hookContextOf(context: StepContext & Pick<RestoreContext, 'point' | 'target'>): HookContext {
+  const { step, world, point, target, cache, deps } = context;
   const { plan, execution } = world;
   return {
     plan,

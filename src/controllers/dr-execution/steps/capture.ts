@@ -143,12 +143,8 @@ async function takeFinalCapture(
   if (result.kind !== 'captured' && result.kind !== 'unchanged') return refusedCapture(result);
   // A point that looks destroyed is never verified, so nothing offers it or fills a volume from it.
   const history = { status, points, executions: await executionsOf(scenario, deps.objective, signal) };
-  const { judgement } = await judgeCapture(
-    result.point.manifest,
-    history,
-    { spec, points: stored, now: deps.clock.now() },
-    signal,
-  );
+  const judging = { spec, points: stored, now: deps.clock.now() };
+  const { judgement } = await judgeCapture(result.point.manifest, history, judging, signal);
   const losses = lossesIn(judgement);
   if (losses.length > 0 && step.optional) return { kind: 'failed', message: describeLosses(losses) };
   if (losses.length > 0)

@@ -104,14 +104,11 @@ async function clearLeftovers(
   const awaited = await clearRegion(fence, clearing, point.manifest.name, signal);
   if (awaited.length > 0) return fillWhileWaiting(joinMessages(awaited), context, signal);
   // Restore the PVCs now. Once the region is unfenced, a controller would recreate a missing PVC empty.
-  const liveNamespaces = await liveObjects(
-    target,
-    namespaces.map((name) => `Namespace/${name}`),
-    signal,
+  const namespaceKeys = namespaces.map((name) => `Namespace/${name}`);
+  const existing = (await liveObjects(target, namespaceKeys, signal)).map(
+    ({ object }) => object.metadata.name,
   );
-  const pvcs = clearing.replaced.filter((key) =>
-    liveNamespaces.some(({ object }) => object.metadata.name === parseRefKey(key)?.namespace),
-  );
+  const pvcs = clearing.replaced.filter((key) => existing.includes(parseRefKey(key)?.namespace ?? ''));
   const outcomes =
     pvcs.length === 0 ? [] : await engine.restore(point, pvcs, identity, target, options, signal);
   // A permanent conflict fails the restore step of its unit later, and does not block the others.
@@ -123,7 +120,6 @@ async function clearLeftovers(
     return { kind: 'blocked', message: joinMessages(transient.map(describeUnapplied)) };
   const stale = await liveObjects(target, clearing.stale, signal);
   // Like the PVCs, finished Jobs must exist before the region is unfenced, or a deployer would run them.
-  const existing = liveNamespaces.map(({ object }) => object.metadata.name);
   const notes = [
     ...(isolated.length > 0 ? [describeIsolated(isolated, target.name)] : []),
     ...(fence.move.fenced === true

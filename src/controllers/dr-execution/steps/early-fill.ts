@@ -13,11 +13,8 @@ export async function fillWhileWaiting(
 ): Promise<Observation> {
   if (!hasTrait(context.world.plan, 'stopsSourceFirst')) return { kind: 'waiting', message };
   return inRegion(context, signal, async ({ mover, identity, point, options, target }) => {
-    const state = await mover.compareVolumes(
-      { scenario: identity, point, volumes: options.volumes, guard: options.guard },
-      target,
-      signal,
-    );
+    const { volumes, guard } = options;
+    const state = await mover.compareVolumes({ scenario: identity, point, volumes, guard }, target, signal);
     return { kind: 'waiting', message: state?.kind === 'failed' ? `${message}; ${state.message}` : message };
   });
 }

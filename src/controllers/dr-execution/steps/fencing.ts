@@ -51,15 +51,11 @@ export interface FenceStep {
 }
 
 export const fenceStep = ({ side: which, stage, closes, whenLost, work }: FenceStep): StepActions => ({
-  where: (plan) => (which === 'from' ? plan.sourceRegion : plan.recoveryRegion),
+  where: ({ sourceRegion, recoveryRegion }) => (which === 'from' ? sourceRegion : recoveryRegion),
   act: async (context, signal) => {
-    const {
-      world: {
-        plan: { move },
-        execution,
-      },
-      deps,
-    } = context;
+    const { world, deps } = context;
+    const { plan, execution } = world;
+    const { move } = plan;
     if (move === undefined) return { kind: 'failed', message: 'the plan has no move' };
     const side = move[which];
     const access = deps.clusters.region(side.region);
@@ -69,16 +65,13 @@ export const fenceStep = ({ side: which, stage, closes, whenLost, work }: FenceS
         kind: isOptional ? 'failed' : 'blocked',
         message: `${side.region} cannot be reached: ${access.message}`,
       };
-    const placement = placementAt(stage, {
-      move,
-      execution: execution.name,
-      startedAt: execution.status.startedAt ?? '',
-    });
+    const { startedAt = '' } = execution.status;
+    const placement = placementAt(stage, { move, execution: execution.name, startedAt });
     const scenario = { namespace: execution.namespace, name: execution.spec.scenario };
-    const stepTimeout = isOptional ? SOURCE_STEP_LIMIT : stepTimeoutOf(context.world.plan);
+    const stepTimeout = isOptional ? SOURCE_STEP_LIMIT : stepTimeoutOf(plan);
     const settings = dataSettingsOf(context);
     const fence = { cluster: access.cluster, scenario, stepTimeout, settings, move, side, placement };
-    const sparing = { place: fence, spec: context.world.acceptedSpec, deps };
+    const sparing = { place: fence, spec: world.acceptedSpec, deps };
     const run = async (bounded: AbortSignal): Promise<Observation> =>
       work({ ...fence, side: closes ? await withSpared(side, sparing, bounded) : side }, context, bounded);
     if (isOptional) return whileSourceAnswers(fence, context, signal, run);

@@ -140,18 +140,9 @@ async function comparePrefills(
   signal: AbortSignal,
 ): Promise<Observation | undefined> {
   const since = fromRfc3339(world.execution.status.startedAt ?? '') ?? instant(0);
-  const state = await mover.compareVolumes(
-    {
-      scenario: identity,
-      point,
-      volumes: options.volumes,
-      guard: options.guard,
-      since,
-      isDryRun: world.isDryRun === true,
-    },
-    target,
-    signal,
-  );
+  const { volumes, guard } = options;
+  const request = { scenario: identity, point, volumes, guard, since, isDryRun: world.isDryRun === true };
+  const state = await mover.compareVolumes(request, target, signal);
   if (state?.kind !== 'failed') return state;
   // Captures pause during a move, so waiting would not repair a repository.
   return { kind: state.isDamaged === true ? 'failed' : 'blocked', message: state.message };

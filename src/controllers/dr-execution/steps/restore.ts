@@ -99,11 +99,8 @@ async function applyUnit(
   const started = await Promise.all(
     applied.map(async ({ object }) => (isParked(object) ? unpark(target, object, signal) : object)),
   );
-  const readiness = await readinessContext(
-    started,
-    { target: context.reader.cluster, rules: context.rules, manifest: point.manifest },
-    signal,
-  );
+  const source = { target: context.reader.cluster, rules: context.rules, manifest: point.manifest };
+  const readiness = await readinessContext(started, source, signal);
   const namespaces = applied.flatMap(({ object }) =>
     object.kind === 'Namespace' ? [object.metadata.name] : [],
   );
@@ -120,29 +117,18 @@ async function applyUnit(
     }),
     ...(await restoreFinishedJobs({ cluster: target, point, scenario: identity }, namespaces, signal)),
   ];
-  const states = await withVolumeData(
-    started.map((object, index) =>
-      evaluateObject(
-        (object.kind === 'Pod' ? undefined : keys[index]) ?? objectKey(object),
-        object,
-        readiness,
-        context,
-      ),
-    ),
-    context,
-    signal,
-  );
+  const evaluated = started.map((object, index) => {
+    const key = (object.kind === 'Pod' ? undefined : keys[index]) ?? objectKey(object);
+    return evaluateObject(key, object, readiness, context);
+  });
+  const states = await withVolumeData(evaluated, context, signal);
   const observation = await finishUnit(unit, await conclude(states, context, signal), context, signal);
   if (observation.kind === 'failed') return observation;
   const owned = observation.kind === 'waiting' ? await startOwnedWorkloads(unit, context, signal) : [];
   if (owned.some(isUnapplied)) return observeUnapplied(owned.filter(isUnapplied));
   if (observation.kind === 'done') notes.push(...(observation.notes ?? []));
-  const withNotes = notes.length === 0 ? {} : { notes };
-  return {
-    kind: observation.kind === 'waiting' ? 'applied' : 'done',
-    message: observation.message,
-    ...withNotes,
-  };
+  const kind = observation.kind === 'waiting' ? 'applied' : 'done';
+  return { kind, message: observation.message, ...(notes.length > 0 && { notes }) };
 }
 
 /** Finds the permissions that a failover must not grant again. A planned move is refused instead. @throws KubeError */
@@ -175,15 +161,12 @@ async function awaitReady(unit: string, context: RestoreContext, signal: AbortSi
   const present = live.map(({ object }) => object).filter((object) => object !== undefined);
   const source = { target: reader.cluster, rules: context.rules, manifest: point.manifest };
   const readiness = await readinessContext(present, source, signal);
-  const states = await withVolumeData(
-    live.map(({ key, object }) =>
-      object === undefined
-        ? { key, state: whenAbsent(point.object(key)) }
-        : evaluateObject(key, object, readiness, context),
-    ),
-    context,
-    signal,
+  const evaluated = live.map(({ key, object }) =>
+    object === undefined
+      ? { key, state: whenAbsent(point.object(key)) }
+      : evaluateObject(key, object, readiness, context),
   );
+  const states = await withVolumeData(evaluated, context, signal);
   return finishUnit(unit, await conclude(states, context, signal), context, signal);
 }
 
@@ -360,12 +343,8 @@ async function conclude(
     };
   }
   const permanent = unready.filter(({ state }) => state.kind === 'failed');
-  if (permanent.length === 0)
-    await watchUnready(
-      unready.map(({ awaited }) => awaited),
-      context,
-      signal,
-    );
+  const watched = unready.map(({ awaited }) => awaited);
+  if (permanent.length === 0) await watchUnready(watched, context, signal);
   const shown = await Promise.all(
     (permanent.length > 0 ? permanent : unready).map(async ({ key, state, awaited }) => {
       const details =

@@ -52,15 +52,13 @@ const failureTo = (action: string, signal: AbortSignal) => (error: unknown) => {
   return `cannot ${action}: ${failure.error.message}`;
 };
 
+type Wait = Pick<RestoreContext, 'age' | 'world'> & { readonly apiAccess?: ApiAccess | undefined };
+
 /** Explains why the Pods of a workload are not ready. */
 export async function explainWait(
   workload: KubeObject,
   cluster: Cluster,
-  {
-    age,
-    world,
-    apiAccess,
-  }: Pick<RestoreContext, 'age' | 'world'> & { readonly apiAccess?: ApiAccess | undefined },
+  { age, world, apiAccess }: Wait,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
   if (age < EXPLAIN_AFTER) return [];

@@ -18,7 +18,7 @@ import type { PointVolume } from '../../../domain/objects/point-format/point.ts'
 import type { SqliteCheck, SqliteCheckState } from '../../../replication/volume-requests.ts';
 import { emptyCache } from '../cache.ts';
 import { createPassReader } from '../running/pass-reader.ts';
-import { checkDatabase } from './check-database.ts';
+import { checkDatabase } from './check.ts';
 import { inRegion } from './in-region.ts';
 import type { StepContext } from './step.ts';
 
