@@ -105,6 +105,19 @@ function opaque(schema: StructuralSchema): StructuralSchema {
   return { ...(description !== undefined && { description }), ...content };
 }
 
+/**
+ * Removes the defaults outside of lists. A section that had one accepts null, which server-side apply makes of an
+ * emptied object or list, and which only a default would replace.
+ */
+function undefaulted({ default: removed, ...schema }: StructuralSchema): StructuralSchema {
+  const fields = Object.entries(schema.properties ?? {}).map(([name, field]) => [name, undefaulted(field)]);
+  return {
+    ...schema,
+    ...(removed !== undefined && isNested(schema) && { nullable: true }),
+    ...(fields.length > 0 && { properties: Object.fromEntries(fields) }),
+  };
+}
+
 function wholeObject(definition: KindDefinition, spec: StructuralSchema, status: StructuralSchema): object {
   // Without a status, kstatus would report a new object as healthy before the operator has seen it.
   const unobserved =
@@ -121,7 +134,7 @@ function wholeObject(definition: KindDefinition, spec: StructuralSchema, status:
       apiVersion: { type: 'string' },
       kind: { type: 'string' },
       metadata: { type: 'object' },
-      spec: { description: 'Desired state.', ...spec },
+      spec: { description: 'Desired state.', ...(definition.omitsDefaults ? undefaulted(spec) : spec) },
       status: { description: STATUS_DESCRIPTION, ...status, ...unobserved },
     },
   };

@@ -22,6 +22,10 @@ export function parseJson(text: string): unknown {
   }
 }
 
+/** To Kubernetes, a field that is null is absent. A key whose entries are all commented out is one. */
+export const withoutNulls = (value: unknown): unknown =>
+  parseJson(JSON.stringify(value, (_, field: unknown) => field ?? undefined) ?? '');
+
 /** The value at a path of keys, e.g. `at(object, 'spec', 'template', 'spec')`. */
 export function at(value: unknown, ...path: readonly string[]): unknown {
   let current = value;
@@ -84,3 +88,15 @@ export const mergeFields = (base: Fields, patch: Fields): Fields => ({
     ]),
   ),
 });
+
+/** The fields that differ from their defaults. */
+export function withoutDefaults(fields: Fields, defaults: unknown): Fields {
+  const differing = Object.entries(fields).flatMap(([name, value]) => {
+    const fallback = at(defaults, name);
+    if (!isFields(value) || !isFields(fallback))
+      return JSON.stringify(value) === JSON.stringify(fallback) ? [] : [[name, value] as const];
+    const rest = withoutDefaults(value, fallback);
+    return Object.keys(rest).length === 0 ? [] : [[name, rest] as const];
+  });
+  return Object.fromEntries(differing);
+}

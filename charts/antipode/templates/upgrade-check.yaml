@@ -33,7 +33,7 @@
 {{- $denied = append $denied $name }}{{ $teams = append $teams .metadata.namespace }}
 {{- end }}
 
-{{- $store := dig "replication" "store" dict (.spec.template | default .spec) }}
+{{- $store := ((.spec.template | default .spec).replication | default dict).store | default dict }}
 {{- $path := dig "filesystem" "path" "/var/lib/antipode/points" $store | clean }}
 {{- $isOnClaim := and $droppedClaim (dig "status" "acceptedSpec" "" $object) (not (omit (dig "status" "acceptedSpec" "replication" "store" dict $object) "filesystem")) (hasPrefix "/var/lib/antipode/" $path) }}
 {{- range dig "status" "recoveryPoints" list $object }}

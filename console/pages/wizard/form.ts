@@ -1,7 +1,7 @@
 /** The wizard's form: its validation, and its conversion to a DRScenario. Pure. */
-import { type Fields, isFields } from '../../../src/api/fields.ts';
 import { API_VERSION, dnsLabel } from '../../../src/api/v1alpha1/common.ts';
 import {
+  conciseSpec,
   type DRScenarioSpec,
   drScenarioKind,
   drScenarioSpec,
@@ -175,22 +175,5 @@ export const manifestOf = ({ name, namespace }: Form, spec: DRScenarioSpec): obj
   apiVersion: API_VERSION,
   kind: drScenarioKind.kind,
   metadata: { name, namespace },
-  spec: withoutDefaults(spec),
+  spec: conciseSpec(spec),
 });
-
-/** Omits default values to keep the manifest readable. */
-function withoutDefaults(spec: DRScenarioSpec): object {
-  const { source, recovery, objectives, resources } = spec;
-  const needed = { source, recovery, objectives, resources };
-  return { ...needed, ...differing(spec, drScenarioSpec.parse(needed)) };
-}
-
-/** The fields of `value` that differ from the defaults. */
-function differing(value: Fields, defaults: Fields): Fields {
-  const rest = Object.entries(value).flatMap(([name, one]): readonly (readonly [string, unknown])[] => {
-    const other = defaults[name];
-    if (JSON.stringify(one) === JSON.stringify(other)) return [];
-    return [[name, isFields(one) && isFields(other) ? differing(one, other) : one]];
-  });
-  return Object.fromEntries(rest);
-}

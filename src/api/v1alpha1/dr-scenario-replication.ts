@@ -56,6 +56,11 @@ const schedule = z
   })
   .default({ exclusionWindows: [] });
 
+const DEFAULT_KEEP = 5;
+const RETAINED = ['hourly', 'daily', 'weekly', 'monthly'].map(
+  (count) => `(has(self.retention.${count}) ? self.retention.${count} : 0)`,
+);
+
 export const replication = z
   .object({
     engine: z
@@ -85,7 +90,12 @@ export const replication = z
     store: store.describe(
       "Where recovery points are stored. Default: the installation's store, from the chart value `store`. With `engine: velero`, the bucket of the BackupStorageLocation.",
     ),
-    keep: z.int().min(1).max(100).default(5).describe('Number of most recent recovery points to keep.'),
+    keep: z
+      .int()
+      .min(1)
+      .max(100)
+      .default(DEFAULT_KEEP)
+      .describe('Number of most recent recovery points to keep.'),
     retention: retention.describe('Additional retention rules, and a maximum age.'),
     schedule: schedule.describe(
       'Limits on when and how fast captures run. Their frequency is derived from the RPO.',
@@ -119,13 +129,13 @@ export const replication = z
   .meta(
     validatedBy(
       {
-        rule: "self.engine != 'velero' || has(self.store.s3)",
+        rule: "!has(self.engine) || self.engine != 'velero' || (has(self.store) && has(self.store.s3))",
         message:
           'engine velero needs store.s3: the bucket of the BackupStorageLocation, and the folder its prefix `<folder>/velero` is in',
       },
       {
         // The status lists at most 100 points, and only listed points can be chosen for a failover.
-        rule: 'self.keep + (has(self.retention.hourly) ? self.retention.hourly : 0) + (has(self.retention.daily) ? self.retention.daily : 0) + self.retention.weekly + self.retention.monthly <= 100',
+        rule: `!has(self.retention) || (has(self.keep) ? self.keep : ${DEFAULT_KEEP}) + ${RETAINED.join(' + ')} <= 100`,
         message: 'keep and the counts of retention are more than 100 points together: lower them',
       },
     ),
@@ -134,7 +144,7 @@ export const replication = z
     engine: 'native',
     velero: { namespace: 'velero', storageLocation: 'default', snapshotMoveData: false },
     store: {},
-    keep: 5,
+    keep: DEFAULT_KEEP,
     retention: { weekly: 0, monthly: 0 },
     schedule: { exclusionWindows: [] },
     standby: 'None',

@@ -1,6 +1,7 @@
 /** DRScenario: what to protect, in which regions and with which objectives, and the current state of protection. */
 
 import { z } from 'zod';
+import { type Fields, withoutDefaults } from '../fields.ts';
 import { conditions, messageText, objectName, timestamp } from './common.ts';
 import { dns, dnsState } from './dr-scenario-dns.ts';
 import { failover, gitOps, priority } from './dr-scenario-failover.ts';
@@ -29,6 +30,7 @@ import { durationText, flag, listOf, optionalInt, textUpTo } from './text.ts';
 export const MAX_SCENARIO_NAME = 52;
 export const MAX_KEY_ID_LENGTH = 128;
 export const MAX_VOLUME_KEYS = 16;
+export const MAX_ABOUT_LENGTH = 512;
 
 export const drScenarioSpec = z.object({
   source: z
@@ -64,6 +66,13 @@ export const drScenarioSpec = z.object({
 export type DRScenarioSpec = z.infer<typeof drScenarioSpec>;
 export type DnsRecordSpec = DRScenarioSpec['dns']['records'][number];
 
+/** The spec without the fields that parsing fills in. */
+export function conciseSpec(spec: DRScenarioSpec): Fields {
+  const { source, recovery, objectives, resources } = spec;
+  const required = { source, recovery, objectives, resources };
+  return { ...required, ...withoutDefaults(spec, drScenarioSpec.parse(required)) };
+}
+
 const scenarioPhase = z.enum([
   'Pending',
   'Protecting',
@@ -77,6 +86,10 @@ const scenarioPhase = z.enum([
 ]);
 
 export const drScenarioStatus = z.object({
+  // `kubectl describe` sorts fields by name, and this one must come first.
+  about: textUpTo(MAX_ABOUT_LENGTH)
+    .optional()
+    .describe('One line for people: the phase, the active region, the loss and what is wrong.'),
   observedGeneration: optionalInt.describe('The spec generation that this status describes.'),
   phase: scenarioPhase
     .optional()
@@ -109,7 +122,11 @@ export const drScenarioStatus = z.object({
   acceptedGeneration: optionalInt.describe(
     'The spec generation in effect. A later generation that was rejected has no effect.',
   ),
-  acceptedSpec: drScenarioSpec.optional().describe('The spec of that generation, with its store filled in.'),
+  acceptedSpec: drScenarioSpec
+    .optional()
+    .describe(
+      'The spec of that generation, with its store filled in. It omits most fields that have their default.',
+    ),
   recoveryPoint: pointStatus
     .optional()
     .describe(
@@ -268,6 +285,7 @@ export const drScenarioKind: KindDefinition = {
   description: 'Declares which workloads to protect, in which regions, and with which RPO and RTO.',
   spec: drScenarioSpec,
   status: drScenarioStatus,
+  omitsDefaults: true,
   rules: [
     {
       rule: 'self.spec.source.region != self.spec.recovery.region',
@@ -275,12 +293,12 @@ export const drScenarioKind: KindDefinition = {
       fieldPath: '.spec.recovery.region',
     },
     {
-      rule: 'size(self.spec.resources.namespaces) > 0 || self.spec.suspend',
+      rule: 'size(self.spec.resources.namespaces) > 0 || (has(self.spec.suspend) && self.spec.suspend)',
       message: 'name at least one namespace',
       fieldPath: '.spec.resources.namespaces',
     },
     {
-      rule: "!has(self.spec.gitOps) || !has(self.spec.gitOps.fenceStandby) || !self.spec.gitOps.fenceStandby || self.spec.replication.standby != 'Warm'",
+      rule: "!has(self.spec.gitOps) || !has(self.spec.gitOps.fenceStandby) || !self.spec.gitOps.fenceStandby || !has(self.spec.replication) || !has(self.spec.replication.standby) || self.spec.replication.standby != 'Warm'",
       message: 'a fenced region holds no warm standby: remove gitOps.fenceStandby or replication.standby',
       fieldPath: '.spec.gitOps.fenceStandby',
     },

@@ -27,6 +27,8 @@ export interface KindDefinition {
   readonly description: string;
   readonly spec: z.ZodType;
   readonly status: z.ZodType;
+  /** The API server adds defaults only within lists, so CEL rules must allow for absent fields. */
+  readonly omitsDefaults?: true;
   /** CEL rules on the whole object, e.g. limits on metadata.name. */
   readonly rules: readonly CelRule[];
   readonly columns: readonly PrinterColumn[];

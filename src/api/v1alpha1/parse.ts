@@ -1,5 +1,6 @@
 /** Parses custom resources at the boundary, so that a malformed object is reported instead of causing a crash later. */
 import type { z } from 'zod';
+import { withoutNulls } from '../fields.ts';
 import type { KubeObject } from '../object.ts';
 
 export type Parsed<Spec, Status> =
@@ -51,7 +52,7 @@ function parse<Spec, Status>(object: KubeObject, schemas: Schemas<Spec, Status>)
   const generation = object.metadata.generation ?? 0;
   const written = schemas.status.safeParse(object['status'] ?? {});
   const status = written.success ? written.data : schemas.status.parse({});
-  const spec = schemas.spec.safeParse(object['spec']);
+  const spec = schemas.spec.safeParse(withoutNulls(object['spec']));
   if (!spec.success) {
     const message = spec.error.issues
       .map((issue) => `spec.${issue.path.join('.')}: ${issue.message}`)

@@ -1,7 +1,8 @@
 /**
  * Typed views of Antipode's own resources, for code that reads a few fields of many objects and cannot afford
  * `parseResource`. The types were validated when they were written. Every field is optional, because another
- * release may have written the object. Use `parseResource` where defaults or a valid spec are needed.
+ * release may have written the object. A scenario's spec lacks its defaults, and its sections may be null. Use
+ * `parseResource` where defaults or a valid spec are needed.
  */
 import type { z } from 'zod';
 import type { KubeObject } from '../object.ts';

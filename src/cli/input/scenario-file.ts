@@ -1,6 +1,6 @@
 /** Reads the single DRScenario or DRPolicy in a YAML file, as kubectl and the API server do. Errors name the field. */
 import { YAMLException } from 'js-yaml';
-import { arrayAt, type Fields, fieldsAt, isFields, pick, textAt } from '../../api/fields.ts';
+import { arrayAt, type Fields, fieldsAt, isFields, pick, textAt, withoutNulls } from '../../api/fields.ts';
 import { parseYaml } from '../../api/kubernetes-yaml.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { API_VERSION } from '../../api/v1alpha1/common.ts';
@@ -127,11 +127,8 @@ export async function loadScenarioFile(
 /** All documents of the text, those of a List included. */
 function parseDocuments(text: string): readonly Fields[] | string {
   try {
-    // The API server drops a field that is null, as is a key whose entries are all commented out.
-    const documents: readonly unknown[] = JSON.parse(
-      JSON.stringify(parseYaml(text), (_, value: unknown) => value ?? undefined),
-    );
-    return documents
+    return parseYaml(text)
+      .map(withoutNulls)
       .flatMap((document) =>
         textAt(document, 'kind')?.endsWith('List') ? arrayAt(document, 'items') : [document],
       )

@@ -44,7 +44,7 @@ import { syncRecoveryPoints } from './points/sync-points.ts';
 import { sourceViewOf } from './preview/preview.ts';
 import { report } from './report.ts';
 import { isNewScenario, isQuiet, requeueDelay, startDelay } from './requeue.ts';
-import { statusFor } from './status.ts';
+import { statusFor, storedStatus } from './status.ts';
 
 export function drScenarioReconciler(
   deps: DRScenarioDeps & { readonly isForeign?: IsForeign | undefined },
@@ -184,7 +184,7 @@ async function publish(
   const status = await syncRecoveryPoints(inputs, wanted, outcome, deps, now, signal);
   await recordGraph(object, sourceViewOf(outcome.capture, outcome.preview)?.record, deps, signal);
   try {
-    await publishStatus(deps.objective, drScenarioKind, object, status, signal);
+    await publishStatus(deps.objective, drScenarioKind, object, storedStatus(status), signal);
     return status;
   } catch (error) {
     if (!(error instanceof KubeError) || !isRejection(error) || error.code === 'NotFound') throw error;

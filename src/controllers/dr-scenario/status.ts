@@ -1,8 +1,13 @@
 /** Builds the status of a scenario from its inputs, the decision and the results of its jobs. Pure. */
-import { truncateToSchema } from '../../api/truncate.ts';
+import { truncate, truncateToSchema } from '../../api/truncate.ts';
 import type { Condition } from '../../api/v1alpha1/common.ts';
-import { type DRScenarioStatus, drScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
-import { type ConditionUpdate, withConditions } from '../../domain/base/conditions.ts';
+import {
+  conciseSpec,
+  type DRScenarioStatus,
+  drScenarioStatus,
+  MAX_ABOUT_LENGTH,
+} from '../../api/v1alpha1/dr-scenario.ts';
+import { type ConditionUpdate, findCondition, withConditions } from '../../domain/base/conditions.ts';
 import { formatDuration, type Instant, millis } from '../../domain/base/time.ts';
 import { retentionProblem } from '../../domain/data/points/retention.ts';
 import { writesEndOf } from '../../domain/executions/health/observed-outage.ts';
@@ -109,6 +114,21 @@ export function statusFor(
     drScenarioStatus,
     withVerdict(withFigures(status, inputs, now), inputs, decision, now),
   );
+}
+
+/** The status as it is stored, for readers of `kubectl describe`. Parsing restores the defaults of the spec. */
+export function storedStatus(status: DRScenarioStatus): object {
+  const { phase, activeRegion, loss, acceptedSpec, conditions } = status;
+  const ready = findCondition(conditions, 'Ready');
+  const problem = ready?.reason === 'Protected' ? undefined : ready?.message;
+  const facts = [
+    phase,
+    activeRegion && `active in ${activeRegion}`,
+    loss && `loss on failover: ${loss}`,
+    problem,
+  ];
+  const about = truncate(facts.filter(Boolean).join('; '), MAX_ABOUT_LENGTH);
+  return { ...status, about, acceptedSpec: acceptedSpec && conciseSpec(acceptedSpec) };
 }
 
 /** Drops the conditions of settings that are no longer used. */

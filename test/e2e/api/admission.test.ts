@@ -5,7 +5,9 @@ import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { LabCluster } from '../../../hack/lab/types.ts';
 import { at } from '../../../src/api/fields.ts';
-import { drScenarioSpec } from '../../../src/api/v1alpha1/dr-scenario.ts';
+import type { KubeObject } from '../../../src/api/object.ts';
+import { drScenarioKind, drScenarioSpec } from '../../../src/api/v1alpha1/dr-scenario.ts';
+import { parseResource } from '../../../src/api/v1alpha1/parse.ts';
 import { regionHealthSpec } from '../../../src/api/v1alpha1/region-health.ts';
 import { getLab } from '../lab.ts';
 import { applyCrds, refusalOf } from './kubectl.ts';
@@ -46,10 +48,30 @@ describe('The CRD generator', () => {
 });
 
 describe('The API server accepts', () => {
-  it('a minimal scenario, and applies the schema defaults', async () => {
+  it('a minimal scenario, and stores it as it was written', async () => {
     const object = await admitted(scenario());
 
-    expect(at(object, 'spec')).toEqual(drScenarioSpec.parse(scenario().spec));
+    expect(at(object, 'spec')).toEqual(scenario().spec);
+  });
+
+  it.each([
+    ['empty', { failover: {}, dns: { records: [] }, replication: { retention: {} } }],
+    ['null', { failover: null, replication: { retention: null, store: null, hooks: null } }],
+    ['absent', {}],
+  ])('a server-side apply that leaves sections %s', async (name, spec) => {
+    const apply = (fields: Manifest['spec']) =>
+      objective.kubectl(['apply', '--server-side', '-o', 'json', '-f', '-'], {
+        input: JSON.stringify(scenario(fields, name, NAMESPACE)),
+      });
+    const dns = dnsOf(['192.0.2.1'], ['192.0.2.2']);
+    await apply({ ...dns, failover: { mode: 'Automatic' }, replication: { retention: { weekly: 2 } } });
+
+    const object: KubeObject = JSON.parse(await apply(spec));
+
+    expect(parseResource(object, drScenarioKind)).toHaveProperty(
+      'spec',
+      drScenarioSpec.parse(scenario().spec),
+    );
   });
 
   it('a minimal region, and applies the schema defaults', async () => {
@@ -85,6 +107,14 @@ describe('The API server accepts', () => {
           ],
         },
       },
+    ],
+    ['no namespaces while it is suspended', { resources: { namespaces: [] }, suspend: true }],
+    ['a fenced recovery region', { gitOps: { fenceStandby: true } }],
+    ['null for its replication', { gitOps: { fenceStandby: true }, replication: null }],
+    ['only some replication settings', { gitOps: { fenceStandby: true }, replication: { keep: 100 } }],
+    [
+      '100 retained points, with the default of keep',
+      { replication: { retention: { daily: 60, weekly: 35 } } },
     ],
     ['automatic failover with maxDataLoss', { failover: { mode: 'Automatic', maxDataLoss: '1h30m' } }],
   ])('a scenario with %s', async (_what, spec) => {

@@ -262,6 +262,24 @@ export const scenarioRefusals: readonly Refusal[] = [
     'more than 100 points together',
   ),
   refusal(
+    'retaining too many points with the default of keep',
+    scenario({ replication: { retention: { daily: 60, weekly: 36 } } }),
+    'spec.replication',
+    'more than 100 points together',
+  ),
+  refusal(
+    'a warm standby in a fenced region',
+    scenario({ gitOps: { fenceStandby: true }, replication: { standby: 'Warm' } }),
+    'spec.gitOps.fenceStandby',
+    'holds no warm standby',
+  ),
+  refusal(
+    'the Velero engine with null for its store',
+    scenario({ replication: { engine: 'velero', store: null } }),
+    'spec.replication',
+    'engine velero needs store.s3',
+  ),
+  refusal(
     'keeping no recovery point',
     scenario({ replication: { keep: 0 } }),
     'spec.replication.keep',

@@ -20,6 +20,7 @@ import {
 /** The optional fields of `acceptedSpec` are not required here, because other tests cover them. */
 export const scenarioStatus: Whole<Omit<DRScenarioStatus, 'acceptedSpec'>> &
   Pick<DRScenarioStatus, 'acceptedSpec'> = {
+  about: 'Protected; active in eu-west',
   observedGeneration: 1,
   phase: 'Protected',
   noStandby: true,

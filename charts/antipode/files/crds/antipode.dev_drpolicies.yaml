@@ -457,9 +457,9 @@ spec:
                         transforms: []
                         hooks: []
                       x-kubernetes-validations:
-                        - rule: self.engine != 'velero' || has(self.store.s3)
+                        - rule: '!has(self.engine) || self.engine != ''velero'' || (has(self.store) && has(self.store.s3))'
                           message: 'engine velero needs store.s3: the bucket of the BackupStorageLocation, and the folder its prefix `<folder>/velero` is in'
-                        - rule: 'self.keep + (has(self.retention.hourly) ? self.retention.hourly : 0) + (has(self.retention.daily) ? self.retention.daily : 0) + self.retention.weekly + self.retention.monthly <= 100'
+                        - rule: '!has(self.retention) || (has(self.keep) ? self.keep : 5) + (has(self.retention.hourly) ? self.retention.hourly : 0) + (has(self.retention.daily) ? self.retention.daily : 0) + (has(self.retention.weekly) ? self.retention.weekly : 0) + (has(self.retention.monthly) ? self.retention.monthly : 0) <= 100'
                           message: 'keep and the counts of retention are more than 100 points together: lower them'
                       type: object
                       properties:

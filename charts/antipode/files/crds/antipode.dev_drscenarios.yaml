@@ -84,10 +84,10 @@ spec:
             - rule: self.spec.source.region != self.spec.recovery.region
               message: 'recovery.region must differ from source.region: a region cannot recover itself'
               fieldPath: .spec.recovery.region
-            - rule: size(self.spec.resources.namespaces) > 0 || self.spec.suspend
+            - rule: size(self.spec.resources.namespaces) > 0 || (has(self.spec.suspend) && self.spec.suspend)
               message: name at least one namespace
               fieldPath: .spec.resources.namespaces
-            - rule: '!has(self.spec.gitOps) || !has(self.spec.gitOps.fenceStandby) || !self.spec.gitOps.fenceStandby || self.spec.replication.standby != ''Warm'''
+            - rule: '!has(self.spec.gitOps) || !has(self.spec.gitOps.fenceStandby) || !self.spec.gitOps.fenceStandby || !has(self.spec.replication) || !has(self.spec.replication.standby) || self.spec.replication.standby != ''Warm'''
               message: 'a fenced region holds no warm standby: remove gitOps.fenceStandby or replication.standby'
               fieldPath: .spec.gitOps.fenceStandby
             - rule: size(self.metadata.name) <= 52
@@ -279,16 +279,10 @@ spec:
                     - namespaces
                 dependencies:
                   description: Restore order and readiness rules.
-                  default:
-                    infer: true
-                    edges: []
-                    rules: []
-                    readiness: []
                   type: object
                   properties:
                     infer:
                       description: Infer the restore order from references between objects. With false, only namespaces, CRDs and owners are followed.
-                      default: true
                       type: boolean
                     after:
                       description: Namespaces of other scenarios that must be recovered before this one.
@@ -316,7 +310,6 @@ spec:
                       x-kubernetes-list-type: set
                     edges:
                       description: Explicit dependencies that cannot be inferred.
-                      default: []
                       x-kubernetes-validations:
                         - rule: '!self.exists(a, a.before != a.after && self.exists(b, a.before == b.after && a.after == b.before))'
                           message: 'two edges contradict each other: A before B and B before A; remove one of them'
@@ -351,9 +344,9 @@ spec:
                       x-kubernetes-list-map-keys:
                         - before
                         - after
+                      nullable: true
                     rules:
                       description: Custom dependency rules. They override inferred dependencies. A rule that contradicts `edges` or another rule is rejected.
-                      default: []
                       type: array
                       items:
                         type: object
@@ -400,9 +393,9 @@ spec:
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - name
+                      nullable: true
                     readiness:
                       description: Custom readiness rules. They replace the built-in rules for matching objects. If several match, all must report ready.
-                      default: []
                       type: array
                       items:
                         type: object
@@ -438,54 +431,29 @@ spec:
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - name
+                      nullable: true
+                  nullable: true
                 replication:
                   description: How recovery points are captured and retained.
-                  default:
-                    engine: native
-                    velero:
-                      namespace: velero
-                      storageLocation: default
-                      snapshotMoveData: false
-                    store: {}
-                    keep: 5
-                    retention:
-                      weekly: 0
-                      monthly: 0
-                    schedule:
-                      exclusionWindows: []
-                    standby: None
-                    conflicts: Report
-                    volumes:
-                      strategy: Auto
-                      claims: []
-                      snapshotTimeout: 5m
-                    transforms: []
-                    hooks: []
                   x-kubernetes-validations:
-                    - rule: self.engine != 'velero' || has(self.store.s3)
+                    - rule: '!has(self.engine) || self.engine != ''velero'' || (has(self.store) && has(self.store.s3))'
                       message: 'engine velero needs store.s3: the bucket of the BackupStorageLocation, and the folder its prefix `<folder>/velero` is in'
-                    - rule: 'self.keep + (has(self.retention.hourly) ? self.retention.hourly : 0) + (has(self.retention.daily) ? self.retention.daily : 0) + self.retention.weekly + self.retention.monthly <= 100'
+                    - rule: '!has(self.retention) || (has(self.keep) ? self.keep : 5) + (has(self.retention.hourly) ? self.retention.hourly : 0) + (has(self.retention.daily) ? self.retention.daily : 0) + (has(self.retention.weekly) ? self.retention.weekly : 0) + (has(self.retention.monthly) ? self.retention.monthly : 0) <= 100'
                       message: 'keep and the counts of retention are more than 100 points together: lower them'
                   type: object
                   properties:
                     engine:
                       description: 'The engine that captures and restores objects: built in, or Velero installed in both regions. With velero, VolSync, volumes.claims, schedule.maxBandwidth and a warm standby are not supported.'
-                      default: native
                       type: string
                       enum:
                         - native
                         - velero
                     velero:
                       description: 'Settings for `engine: velero`.'
-                      default:
-                        namespace: velero
-                        storageLocation: default
-                        snapshotMoveData: false
                       type: object
                       properties:
                         namespace:
                           description: Namespace of Velero, the same in both regions.
-                          default: velero
                           x-kubernetes-validations:
                             - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
                               message: must be a name of lower-case letters, digits and '-', starting and ending with a letter or digit
@@ -494,7 +462,6 @@ spec:
                           maxLength: 63
                         storageLocation:
                           description: Name of the BackupStorageLocation. It must point to the same bucket in both regions.
-                          default: default
                           x-kubernetes-validations:
                             - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
                               message: must be a name of lower-case letters, digits and '-', starting and ending with a letter or digit
@@ -503,15 +470,14 @@ spec:
                           maxLength: 63
                         snapshotMoveData:
                           description: Use Velero's data mover to copy snapshot data to the bucket.
-                          default: false
                           type: boolean
                         dataMover:
                           description: 'Name of a third-party data mover. Default: Velero''s built-in one. It must run in both regions, and delete the data of deleted points itself.'
                           type: string
                           maxLength: 63
+                      nullable: true
                     store:
                       description: 'Where recovery points are stored. Default: the installation''s store, from the chart value `store`. With `engine: velero`, the bucket of the BackupStorageLocation.'
-                      default: {}
                       x-kubernetes-validations:
                         - rule: '(has(self.filesystem) ? 1 : 0) + (has(self.s3) ? 1 : 0) + (has(self.azure) ? 1 : 0) + (has(self.gcs) ? 1 : 0) <= 1'
                           message: 'set only one of filesystem, s3, azure and gcs: a point lives in one store'
@@ -553,7 +519,6 @@ spec:
                               maxLength: 256
                             region:
                               description: Region of the bucket.
-                              default: us-east-1
                               x-kubernetes-validations:
                                 - rule: self.matches(r'^[A-Za-z0-9][-A-Za-z0-9_]*$')
                                   message: must be the name of a region, e.g. eu-central-1
@@ -570,7 +535,6 @@ spec:
                               maxLength: 253
                             forcePathStyle:
                               description: Use path-style addressing, which most S3 servers other than AWS require.
-                              default: false
                               type: boolean
                             credentialsSecret:
                               description: 'Secret in the operator''s namespace with `accessKeyId`, `secretAccessKey` and optionally `sessionToken`. Rotation is picked up automatically. Default: the operator''s own identity, e.g. IRSA.'
@@ -624,7 +588,6 @@ spec:
                                   maxLength: 16
                                 mode:
                                   description: Nobody can shorten a Compliance lock. A Governance lock yields to `s3:BypassGovernanceRetention`.
-                                  default: Compliance
                                   type: string
                                   enum:
                                     - Compliance
@@ -724,18 +687,15 @@ spec:
                               maxLength: 253
                           required:
                             - bucket
+                      nullable: true
                     keep:
                       description: Number of most recent recovery points to keep.
-                      default: 5
                       type: integer
                       minimum: 1
                       maximum: 100
                       format: int32
                     retention:
                       description: Additional retention rules, and a maximum age.
-                      default:
-                        weekly: 0
-                        monthly: 0
                       type: object
                       properties:
                         maxAge:
@@ -762,27 +722,23 @@ spec:
                           format: int32
                         weekly:
                           description: Also keep the newest point of each of this many recent weeks (from Monday, UTC).
-                          default: 0
                           type: integer
                           minimum: 0
                           maximum: 1000
                           format: int32
                         monthly:
                           description: Also keep the newest point of each of this many recent months (UTC).
-                          default: 0
                           type: integer
                           minimum: 0
                           maximum: 1000
                           format: int32
+                      nullable: true
                     schedule:
                       description: Limits on when and how fast captures run. Their frequency is derived from the RPO.
-                      default:
-                        exclusionWindows: []
                       type: object
                       properties:
                         exclusionWindows:
                           description: Time windows in which no capture starts. A capture runs just before each window. The RPO still applies, and the status reports when it is missed.
-                          default: []
                           type: array
                           items:
                             x-kubernetes-validations:
@@ -833,6 +789,7 @@ spec:
                               - to
                           maxItems: 16
                           x-kubernetes-list-type: atomic
+                          nullable: true
                         maxBandwidth:
                           description: Upload limit to the store for this scenario, in bytes per second.
                           x-kubernetes-validations:
@@ -841,31 +798,25 @@ spec:
                           type: string
                           minLength: 1
                           maxLength: 12
+                      nullable: true
                     standby:
                       description: 'Warm: keep objects applied but inactive in the recovery region, so that a failover only has to start them. Deleting the scenario leaves them in place, so set None first.'
-                      default: None
                       type: string
                       enum:
                         - None
                         - Warm
                     conflicts:
                       description: 'What to do when a previously restored object cannot be updated, e.g. because a field is immutable. Report: fail the step. Recreate: delete and recreate the object. PVCs and PersistentVolumes are never recreated.'
-                      default: Report
                       type: string
                       enum:
                         - Report
                         - Recreate
                     volumes:
                       description: How volume data is replicated.
-                      default:
-                        strategy: Auto
-                        claims: []
-                        snapshotTimeout: 5m
                       type: object
                       properties:
                         strategy:
                           description: How volume data reaches the recovery region. Auto means the mover, but a PVC keeps the method that it already has. If the mover is unavailable, Auto takes the first that works of SnapshotHandle, VolSync and VeleroDataMover. If none works, status.volumes reports why.
-                          default: Auto
                           type: string
                           enum:
                             - Auto
@@ -876,7 +827,6 @@ spec:
                             - Exclude
                         claims:
                           description: Per-PVC overrides. The first match wins.
-                          default: []
                           type: array
                           items:
                             type: object
@@ -906,6 +856,7 @@ spec:
                           x-kubernetes-list-type: map
                           x-kubernetes-list-map-keys:
                             - claim
+                          nullable: true
                         sharedStorage:
                           description: 'External storage that both regions can reach: NFS, SMB, iSCSI or Ceph servers, or CSI drivers such as efs.csi.aws.com. `*` matches any text. These volumes are not copied; their PersistentVolumes are restored and point to the same data, so stop the source before the recovery region writes to them. Default: storage for which the recovery region already has a PersistentVolume.'
                           type: array
@@ -920,7 +871,6 @@ spec:
                           x-kubernetes-list-type: atomic
                         snapshotTimeout:
                           description: How long the source may need to take a snapshot, and the recovery region to import it.
-                          default: 5m
                           x-kubernetes-validations:
                             - rule: self.matches(r'^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$')
                               message: must be a duration in whole numbers, largest unit first, such as 500ms, 30s, 5m, 1h30m or 7d
@@ -1169,6 +1119,7 @@ spec:
                                 type: string
                                 maxLength: 1024
                               maxProperties: 32
+                      nullable: true
                     databases:
                       description: Changes the profiles that prepare databases for each copy, and read their data in DR tests.
                       type: object
@@ -1693,7 +1644,6 @@ spec:
                         - name
                     transforms:
                       description: Changes applied to objects in the recovery region.
-                      default: []
                       type: array
                       items:
                         x-kubernetes-validations:
@@ -1940,9 +1890,9 @@ spec:
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - name
+                      nullable: true
                     hooks:
                       description: Commands to run in Pods before and after a capture, and after a restore.
-                      default: []
                       type: array
                       items:
                         x-kubernetes-validations:
@@ -2057,16 +2007,14 @@ spec:
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - name
+                      nullable: true
+                  nullable: true
                 failover:
                   description: Failover mode and safety limits.
-                  default:
-                    mode: Manual
-                    stepTimeout: 5m
                   type: object
                   properties:
                     mode:
                       description: 'Manual: you create a DRExecution. Automatic: Antipode starts a failover when the active region is Failed. AutomaticWithApproval: Antipode creates the DRExecution, and it waits for your approval.'
-                      default: Manual
                       type: string
                       enum:
                         - Manual
@@ -2125,7 +2073,6 @@ spec:
                       maxLength: 16
                     stepTimeout:
                       description: How long one unit may take to become ready before its step fails.
-                      default: 5m
                       x-kubernetes-validations:
                         - rule: self.matches(r'^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$')
                           message: must be a duration in whole numbers, largest unit first, such as 500ms, 30s, 5m, 1h30m or 7d
@@ -2134,6 +2081,7 @@ spec:
                       type: string
                       minLength: 2
                       maxLength: 16
+                  nullable: true
                 priority:
                   description: 'Automatic failovers, and the scenarios of a region execution, start in order of descending priority, after their dependencies. Default: 0.'
                   type: integer
@@ -2142,15 +2090,10 @@ spec:
                   format: int32
                 dns:
                   description: DNS records to switch on failover.
-                  default:
-                    records: []
-                    moment: AfterReady
-                    timeout: 2m
                   type: object
                   properties:
                     records:
                       description: DNS records to switch on failover.
-                      default: []
                       type: array
                       items:
                         x-kubernetes-validations:
@@ -2388,6 +2331,7 @@ spec:
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - hostname
+                      nullable: true
                     switchedElsewhere:
                       description: Host names that something else redirects, such as a global load balancer, with `*` for any characters. The status, previews and reports name every other host that the application serves and that has no record.
                       type: array
@@ -2432,7 +2376,6 @@ spec:
                       maxLength: 63
                     moment:
                       description: 'When records are switched. BeforeRestore: first, e.g. to show a status page; requires `recovery.addresses`. AfterReady: each record once its backend is ready. OnRequest: like AfterReady, but only after `control.moveNames` is set on the DRExecution.'
-                      default: AfterReady
                       type: string
                       enum:
                         - BeforeRestore
@@ -2440,7 +2383,6 @@ spec:
                         - OnRequest
                     timeout:
                       description: How long to wait for the authoritative servers to serve the new records.
-                      default: 2m
                       x-kubernetes-validations:
                         - rule: self.matches(r'^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$')
                           message: must be a duration in whole numbers, largest unit first, such as 500ms, 30s, 5m, 1h30m or 7d
@@ -2449,12 +2391,9 @@ spec:
                       type: string
                       minLength: 2
                       maxLength: 16
+                  nullable: true
                 verification:
                   description: DR test schedule and checks.
-                  default:
-                    checks: []
-                    customResources: []
-                    withoutIsolation: false
                   type: object
                   properties:
                     every:
@@ -2472,7 +2411,6 @@ spec:
                       type: boolean
                     checks:
                       description: Checks to run against the restored application. Without checks, the test passes when all units are ready.
-                      default: []
                       type: array
                       items:
                         x-kubernetes-validations:
@@ -2650,9 +2588,9 @@ spec:
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - name
+                      nullable: true
                     customResources:
                       description: Custom resource kinds that a test may restore, e.g. `Cluster.postgresql.cnpg.io`. Others are skipped, because their controllers could act on production buckets or databases.
-                      default: []
                       type: array
                       items:
                         type: string
@@ -2660,6 +2598,7 @@ spec:
                         maxLength: 317
                       maxItems: 64
                       x-kubernetes-list-type: set
+                      nullable: true
                     copyFromNamespace:
                       description: Keys of the labels and annotations that each test namespace copies from its source namespace, e.g. `cost-centre`. Pod Security labels are always copied.
                       type: array
@@ -2714,8 +2653,8 @@ spec:
                       x-kubernetes-list-type: atomic
                     withoutIsolation:
                       description: Runs the test even if the cluster does not enforce NetworkPolicies. The restored application can then reach production.
-                      default: false
                       type: boolean
+                  nullable: true
                 gitOps:
                   description: Settings for applications that Flux, Argo CD or Helm deploy to both regions.
                   type: object
@@ -2858,7 +2797,6 @@ spec:
                     - name
                 suspend:
                   description: Suspends captures, scheduled DR tests and automatic failover. status.graph and status.volumes preview what would be replicated. Recovery points are kept, and manual failover still works.
-                  default: false
                   type: boolean
               required:
                 - source
@@ -2869,6 +2807,10 @@ spec:
               description: 'Observed state, written only by Antipode. The fields that are not described here are the working state of the operator: read them for diagnosis, but do not build automation on them.'
               type: object
               properties:
+                about:
+                  description: 'One line for people: the phase, the active region, the loss and what is wrong.'
+                  type: string
+                  maxLength: 512
                 observedGeneration:
                   description: The spec generation that this status describes.
                   type: integer
@@ -3052,7 +2994,7 @@ spec:
                   type: integer
                   format: int64
                 acceptedSpec:
-                  description: The spec of that generation, with its store filled in.
+                  description: The spec of that generation, with its store filled in. It omits most fields that have their default.
                   type: object
                   x-kubernetes-preserve-unknown-fields: true
                   x-kubernetes-map-type: atomic

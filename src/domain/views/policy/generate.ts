@@ -3,8 +3,7 @@
  * keeps its scenario, so that it can be restored. Only another scenario that takes over ends its protection. Pure.
  */
 
-import { isDeepStrictEqual } from 'node:util';
-import { arrayAt, at, type Fields, isFields } from '../../../api/fields.ts';
+import { arrayAt, type Fields, withoutDefaults } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { boundedName, distinctName } from '../../../api/ownership.ts';
 import { API_VERSION } from '../../../api/v1alpha1/common.ts';
@@ -309,12 +308,5 @@ export function unusedHooks(
     );
 }
 
-const TEMPLATE_DEFAULTS = drPolicySpec.shape.template.parse({});
-
 /** The policy must not own a field that it has only by default, or it would revert a user's hooks and checks. */
-const withoutDefaults = (fields: Fields, defaults: unknown): Fields =>
-  Object.fromEntries(
-    Object.entries(fields)
-      .filter(([name, value]) => !isDeepStrictEqual(value, at(defaults, name)))
-      .map(([name, value]) => [name, isFields(value) ? withoutDefaults(value, at(defaults, name)) : value]),
-  );
+const TEMPLATE_DEFAULTS = drPolicySpec.shape.template.parse({});
