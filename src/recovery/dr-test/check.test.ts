@@ -35,7 +35,9 @@ function run(check: object, calls: Partial<Cluster>, object?: KubeObject) {
 }
 
 describe('a request to a Service', () => {
-  const responding = (status: number, text = '') => ({ proxyToService: async () => ({ status, text }) });
+  const responding = (status: number, body = '') => ({
+    proxyToService: async () => ({ status, text: body }),
+  });
 
   it("is sent to the DR test's namespace, otherwise unchanged", async () => {
     const sent: ServiceRequest[] = [];
@@ -140,7 +142,6 @@ describe('a Job', () => {
 });
 
 describe('request service', () => {
-  const never = new AbortController().signal;
   const REQUEST: ServiceRequest = {
     namespace: 'drill-x1-shop',
     service: 'web',

@@ -55,8 +55,8 @@ export function runCheck(
 ): Promise<CheckResult> {
   const timeout = millis(Math.min(Math.max(remaining, 1000), MAX_ATTEMPT_TIME));
   const { http, exec, job } = check;
-  if (http !== undefined) return request(http, timeout, place, signal);
-  if (exec !== undefined) return command(exec, timeout, place, signal);
+  if (http !== undefined) return checkHttp(http, timeout, place, signal);
+  if (exec !== undefined) return checkExec(exec, timeout, place, signal);
   if (job !== undefined) return runJob(job, check, place, signal);
   return Promise.resolve({ kind: 'bad', message: 'the check has no action: set http, exec or job' });
 }
@@ -68,7 +68,7 @@ function parseReference(text: string) {
   return { namespace, name, port };
 }
 
-async function request(
+async function checkHttp(
   { service, scheme, method, path, headers = [], body, expect }: NonNullable<CheckSpec['http']>,
   timeout: Millis,
   { target, namespaceOf, helperNamespace }: CheckContext,
@@ -114,7 +114,7 @@ function mismatch(pattern: string, text: string): string | undefined {
   }
 }
 
-async function command(
+async function checkExec(
   { namespace, podSelector, container, command: words }: NonNullable<CheckSpec['exec']>,
   timeout: Millis,
   { target, namespaceOf }: CheckContext,

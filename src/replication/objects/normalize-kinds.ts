@@ -84,7 +84,9 @@ function workload(body: Fields): Fields {
 
 function cronJob(body: Fields): Fields {
   const plain = drop(body, ['spec', 'jobTemplate', 'metadata', 'creationTimestamp']);
-  return edit(plain, ['spec', 'jobTemplate'], (job) => (isFields(job) ? workload(job) : job));
+  return edit(plain, ['spec', 'jobTemplate'], (template) =>
+    isFields(template) ? workload(template) : template,
+  );
 }
 
 function service(body: Fields, format: PointFormat): Fields {

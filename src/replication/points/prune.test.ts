@@ -397,24 +397,17 @@ async function halfWritten(name: string, operator: Operator): Promise<void> {
 }
 
 describe('missing', () => {
-  const signal = new AbortController().signal;
-  const shop = { namespace: 'dr', name: 'shop', uid: 'uid-1' };
   const volume = { claim: 'PersistentVolumeClaim/shop/db', strategy: 'SnapshotHandle' as const, reason: '' };
 
-  let root: string;
-  let store: Store;
-  let clock: ManualClock;
-  beforeEach(async () => {
-    root = await mkdtemp(join(tmpdir(), 'antipode-missing-'));
-    clock = manualClock();
-    store = directoryStore(root);
+  let manual: ManualClock;
+  beforeEach(() => {
+    manual = manualClock();
   });
-  afterEach(() => rm(root, { recursive: true, force: true }));
 
   /** @param data whether the point contains PVC data */
   async function pointOf(data: 'with data' | 'objects only', scenario = shop): Promise<ListedPoint> {
-    await clock.advance(minutes(120));
-    const at = toRfc3339(clock.now());
+    await manual.advance(minutes(120));
+    const at = toRfc3339(manual.now());
     const name = `dr-shop-${at.replaceAll(/\D/g, '').slice(0, 14)}`;
     const volumes = data === 'with data' ? { volumes: [volume], recoveryRegion: 'eu-north' } : {};
     const { archive: _, ...draft } = manifestOf({ name, scenario, capturedAt: at, ...volumes });
@@ -427,15 +420,15 @@ describe('missing', () => {
   }
 
   /** Prunes three hours later, as a freshly started operator. */
-  async function prune(listed: readonly ListedPoint[], keep = 5) {
-    await clock.advance(minutes(180));
-    const request: PruneRequest = {
+  async function prune(listed: readonly ListedPoint[], count = 5) {
+    await manual.advance(minutes(180));
+    const pruning: PruneRequest = {
       listed,
-      policy: { keep, hourly: 0, daily: 0, weekly: 0, monthly: 0, maxAge: undefined },
+      policy: { keep: count, hourly: 0, daily: 0, weekly: 0, monthly: 0, maxAge: undefined },
       verified: new Set(),
       use: async () => ({ inUse: new Map(), offered: new Set(), undecided: undefined }),
     };
-    return nativeEngine({ store, clock, log: silent }).prune(shop, request, signal);
+    return nativeEngine({ store, clock: manual, log: silent }).prune(shop, pruning, signal);
   }
 
   const has = async (key: string): Promise<boolean> => (await store.get(key, signal)) !== undefined;

@@ -317,7 +317,7 @@ describe('a large point', () => {
 
 test('an unwritable store is reported before the source is read', async () => {
   const refuse = () => Promise.reject(new StoreError('StoreReadOnly', 'mount its volume writable'));
-  const store = {
+  const unwritable = {
     location: 'file:///points',
     put: refuse,
     putStream: refuse,
@@ -336,7 +336,7 @@ test('an unwritable store is reported before the source is read', async () => {
   });
   // Any request to the cluster fails the test.
   const regions = { source: partialCluster('eu-west', {}), recovery: undefined };
-  const engine = nativeEngine({ store, clock: manualClock(), log: silent });
+  const engine = nativeEngine({ store: unwritable, clock: manualClock(), log: silent });
 
   const captured = engine.capture(
     { namespace: 'dr', name: 'shop', uid: 'u' },

@@ -91,8 +91,14 @@ function region(objects: readonly KubeObject[], denial?: KubeErrorCode) {
     Promise.reject(new KubeError(denial ?? 'Forbidden', 'managed namespace', { cluster: 'eu-north' }));
   const cluster: Cluster = { ...memory.cluster, ...(denial && { create: deny, apply: deny }) };
   const keys = objects.map((object) => objectKey(object));
-  const object = (key: string) => objects[keys.indexOf(key)];
-  const entries = keys.map((key) => ({ key, apiVersion: 'v1', digest: '', resourceVersion: '', bytes: 0 }));
+  const object = (one: string) => objects[keys.indexOf(one)];
+  const entries = keys.map((one) => ({
+    key: one,
+    apiVersion: 'v1',
+    digest: '',
+    resourceVersion: '',
+    bytes: 0,
+  }));
   const manifest = manifestOf({ units: keys, objects: markSpared({ objects: entries }, object) });
   const point = { manifest, digest: '', object };
   const context = {

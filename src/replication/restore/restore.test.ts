@@ -19,7 +19,7 @@ const scenario = { namespace: 'dr', name: 'shop', uid: 'u' };
 const secret = (name: string) => anObject('Secret', `shop/${name}`);
 
 /** Restores the objects as one unit into a cluster that returns the given errors for some of them. */
-async function restore(objects: readonly KubeObject[], refusals: Readonly<Record<string, KubeErrorCode>>) {
+async function restoreAll(objects: readonly KubeObject[], refusals: Readonly<Record<string, KubeErrorCode>>) {
   const { cluster, objects: made } = memoryCluster('eu-north', {
     '': ['Namespace', 'Secret', 'ConfigMap'],
     apps: ['Deployment'],
@@ -58,7 +58,7 @@ describe('an object that the target refuses', () => {
   test('blocks only the later objects in its unit', async () => {
     const objects = [secret('a'), secret('b'), aWorkload('Deployment', 'shop/web'), secret('c')];
 
-    const { outcomes, made } = await restore(objects, { a: 'Invalid' });
+    const { outcomes, made } = await restoreAll(objects, { a: 'Invalid' });
 
     expect(outcomes).toEqual(['refused', 'b', 'c']);
     expect(made).toEqual(['Secret/shop/b', 'Secret/shop/c']);
@@ -67,7 +67,7 @@ describe('an object that the target refuses', () => {
   test('does not block hundreds of unrelated objects', async () => {
     const objects = Array.from({ length: 200 }, (_, index) => secret(`s${index}`));
 
-    const { outcomes, made } = await restore(objects, { s3: 'Forbidden', s77: 'Invalid' });
+    const { outcomes, made } = await restoreAll(objects, { s3: 'Forbidden', s77: 'Invalid' });
 
     expect(outcomes.filter((one) => one === 'refused')).toHaveLength(2);
     expect(made).toHaveLength(198);
@@ -76,7 +76,7 @@ describe('an object that the target refuses', () => {
   test('stops all remaining objects if the cluster itself is not responding', async () => {
     const objects = Array.from({ length: 200 }, (_, index) => secret(`s${index}`));
 
-    const { made } = await restore(objects, { s3: 'Unreachable' });
+    const { made } = await restoreAll(objects, { s3: 'Unreachable' });
 
     expect(made.length).toBeLessThan(100);
   });

@@ -12,15 +12,15 @@ import {
   listFrom,
 } from './reader.ts';
 
-const check = (code: KubeErrorCode) =>
+const checkAfter = (code: KubeErrorCode) =>
   checkStarted(
     partialCluster('west', { raw: () => Promise.reject(new KubeError(code, code, { cluster: 'west' })) }),
     new AbortController().signal,
   );
 
 it('takes a server for ready if /readyz is not served, but not if it does not respond', async () => {
-  await expect(check('Forbidden')).resolves.toBeUndefined();
-  await expect(check('Unreachable')).rejects.toMatchObject({ code: 'Unreachable' });
+  await expect(checkAfter('Forbidden')).resolves.toBeUndefined();
+  await expect(checkAfter('Unreachable')).rejects.toMatchObject({ code: 'Unreachable' });
 });
 
 describe('failed apis', () => {

@@ -42,22 +42,23 @@ function answerTo(question: Buffer, responseCode: number, addresses: readonly st
   return Buffer.concat([header, question.subarray(12, end), ...records]);
 }
 
-const resolve = (server: string) => hostResolver({ timeout, servers: [server] })('lb.example.com', signal);
+const addressesFrom = (server: string) =>
+  hostResolver({ timeout, servers: [server] })('lb.example.com', signal);
 
 test('finds all addresses of a host name', async () => {
-  const found = await resolve(await nameServer(NO_ERROR, '198.51.100.1', '198.51.100.2'));
+  const found = await addressesFrom(await nameServer(NO_ERROR, '198.51.100.1', '198.51.100.2'));
   expect(found).toEqual({ kind: 'resolved', addresses: ['198.51.100.1', '198.51.100.2'] });
 });
 
 test('finds no addresses for a name that does not exist or has none', async () => {
   const nothing = { kind: 'resolved', addresses: [] };
-  expect(await resolve(await nameServer(NO_SUCH_NAME))).toEqual(nothing);
+  expect(await addressesFrom(await nameServer(NO_SUCH_NAME))).toEqual(nothing);
   await cleanup?.();
-  expect(await resolve(await nameServer(NO_ERROR))).toEqual(nothing);
+  expect(await addressesFrom(await nameServer(NO_ERROR))).toEqual(nothing);
 });
 
 test('reports a resolver failure', async () => {
-  expect(await resolve(await nameServer(SERVER_FAILURE))).toEqual({
+  expect(await addressesFrom(await nameServer(SERVER_FAILURE))).toEqual({
     kind: 'unresolved',
     message: 'the DNS resolver could not answer (DNS server failure)',
   });
@@ -65,7 +66,7 @@ test('reports a resolver failure', async () => {
 
 describe('host addresses', () => {
   /** Answers a query for `am.test` with two A records, and every other with NXDOMAIN. */
-  function answerTo(query: Buffer): Buffer {
+  function headlessAnswer(query: Buffer): Buffer {
     const question = query.subarray(12, query.indexOf(0, 12) + 5);
     const hosts = question.toString('latin1').toLowerCase().startsWith('\x02am') ? [2, 3] : [];
     const records = hosts.flatMap((host) => [0xc0, 12, 0, 1, 0, 1, 0, 0, 0, 5, 0, 4, 127, 0, 0, host]);
@@ -75,10 +76,9 @@ describe('host addresses', () => {
 
   it('a headless Service resolves to all its replicas, and an unknown name to none', async () => {
     const socket = createSocket('udp4');
-    socket.on('message', (query, { port, address }) => socket.send(answerTo(query), port, address));
+    socket.on('message', (query, { port, address }) => socket.send(headlessAnswer(query), port, address));
     await new Promise<void>((resolve) => socket.bind(0, '127.0.0.1', resolve));
     const addressesOf = hostAddresses([`127.0.0.1:${socket.address().port}`]);
-    const { signal } = new AbortController();
     try {
       expect(await addressesOf('am.test', signal)).toEqual(['127.0.0.2', '127.0.0.3']);
       expect(await addressesOf('other.test', signal)).toEqual([]);

@@ -113,11 +113,11 @@ async function requestOnce<T>(
   // The signal aborts a pending connection attempt, which undici would otherwise keep for its 10 s timeout.
   // The limit on headers applies only to HTTP/1.1.
   const options: ConnectOptions = { signal, allowH2: false, ...(ca !== undefined && { ca }) };
-  const connect =
+  const connector =
     tunnel === undefined
       ? toAddress(address ?? (await resolve(url.hostname)), options)
       : overTunnel(tunnel, options);
-  const agent = new Agent({ pipelining: 0, maxHeaderSize: MAX_HEADER_BYTES, connect });
+  const agent = new Agent({ pipelining: 0, maxHeaderSize: MAX_HEADER_BYTES, connect: connector });
   try {
     // undici honours a request's signal only once connected, which never happens if packets are dropped.
     const response = await orAborted(

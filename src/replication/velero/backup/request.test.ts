@@ -87,7 +87,7 @@ test('fails after an hour, naming the backup in progress', async () => {
 });
 
 describe('backup request', () => {
-  const type = (group: string, resource: string, namespaced: boolean): ResourceType => ({
+  const served = (group: string, resource: string, namespaced: boolean): ResourceType => ({
     group,
     version: 'v1',
     resource,
@@ -116,10 +116,10 @@ describe('backup request', () => {
     },
     namespaces: ['shop'],
     types: [
-      type('apps', 'deployments', true),
-      type('', 'secrets', true),
-      type('', 'secrets', true),
-      type('rbac.authorization.k8s.io', 'clusterroles', false),
+      served('apps', 'deployments', true),
+      served('', 'secrets', true),
+      served('', 'secrets', true),
+      served('rbac.authorization.k8s.io', 'clusterroles', false),
     ],
     capturedAt,
   });

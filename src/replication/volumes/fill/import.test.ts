@@ -37,7 +37,7 @@ test('a snapshot is imported with exactly the members of its group', () => {
 
 describe('create import', () => {
   const signal = new AbortController().signal;
-  const volume = (namespace: string, name: string): PointVolume => ({
+  const volumeIn = (namespace: string, name: string): PointVolume => ({
     claim: `PersistentVolumeClaim/${namespace}/${name}`,
     strategy: 'SnapshotHandle',
     reason: 'read by their handle',
@@ -48,8 +48,8 @@ describe('create import', () => {
     },
   });
   /** Their namespaces and names join to the same text. */
-  const CACHE = volume('shop', 'cache-data');
-  const DATA = volume('shop-cache', 'data');
+  const CACHE = volumeIn('shop', 'cache-data');
+  const DATA = volumeIn('shop-cache', 'data');
   const manifest: PointManifest = { ...manifestOf(), volumes: [CACHE, DATA] };
   const creator = { owner: manifest.scenario, store: 'file:///points' };
 

@@ -314,7 +314,7 @@ export async function readSnapshotChain(
         storageClassNamed(className(pvc), target, signal),
         warningsAbout(pvc, target, signal),
       ]);
-  return chain(pvc, snapshot, content, storageClass, warnings);
+  return snapshotChain(pvc, snapshot, content, storageClass, warnings);
 }
 
 /**
@@ -340,10 +340,10 @@ export async function readUnboundChain(
   ]);
   const snapshot = snapshots.get(keyText({ namespace, name: expected.snapshot }));
   const warnings = eventsFor(pvc, [...events.values()]);
-  return chain(pvc, snapshot, imported.get(expected.content), classes.get(className(pvc)), warnings);
+  return snapshotChain(pvc, snapshot, imported.get(expected.content), classes.get(className(pvc)), warnings);
 }
 
-function chain(
+function snapshotChain(
   pvc: KubeObject,
   snapshot: KubeObject | undefined,
   content: KubeObject | undefined,

@@ -256,7 +256,7 @@ function entryFor(state: State, region: KubeObject, before: Entry | undefined): 
     place,
     secret,
     text: read.text,
-    state: { kind: 'connected', connection, cluster: connected(state, connection, name, before) },
+    state: { kind: 'connected', connection, cluster: clientFor(state, connection, name, before) },
   };
 }
 
@@ -274,12 +274,12 @@ function endpointEntry(
   return {
     login,
     text,
-    state: { kind: 'connected', connection, cluster: connected(state, connection, name, before) },
+    state: { kind: 'connected', connection, cluster: clientFor(state, connection, name, before) },
   };
 }
 
 /** Reuses the region's current or recently retired client if the server is the same, or creates a new one. */
-function connected(
+function clientFor(
   { connect, retired }: State,
   connection: Connection,
   name: string,

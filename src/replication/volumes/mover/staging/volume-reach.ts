@@ -221,9 +221,9 @@ export const isUntied = ({ metadata }: KubeObject): boolean =>
 
 /** While the bucket is down, the volume is all there is. */
 export function hasNoRoom({ metadata }: KubeObject, { purpose, point, mover }: Staging): boolean {
-  const at = fromRfc3339(metadata.annotations?.[NO_ROOM_ANNOTATION] ?? '');
-  if (at === undefined || purpose === 'Refresh' || point.storeProblem !== undefined) return false;
-  return elapsed(at, mover.clock.now()) < minutes(10);
+  const since = fromRfc3339(metadata.annotations?.[NO_ROOM_ANNOTATION] ?? '');
+  if (since === undefined || purpose === 'Refresh' || point.storeProblem !== undefined) return false;
+  return elapsed(since, mover.clock.now()) < minutes(10);
 }
 
 /** @returns whether the Pod was deleted. @throws KubeError */
