@@ -68,8 +68,8 @@ export type DnsRecordSpec = DRScenarioSpec['dns']['records'][number];
 
 /** The spec without the fields that parsing fills in. */
 export function conciseSpec(spec: DRScenarioSpec): Fields {
-  const { source, recovery, objectives, resources } = spec;
-  const required = { source, recovery, objectives, resources };
+  const { source, recovery, objectives } = spec;
+  const required = { source, recovery, objectives, resources: spec.resources };
   return { ...required, ...withoutDefaults(spec, drScenarioSpec.parse(required)) };
 }
 
