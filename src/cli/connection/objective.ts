@@ -143,11 +143,6 @@ export async function chooseRegionConnection(
     : problem(`add a context for ${region.server}, or one named ${region.name}, to your kubeconfig`);
 }
 
-export async function contextNames(choice: KubeconfigChoice): Promise<readonly string[]> {
-  const files = await readFiles(choice);
-  return typeof files === 'string' ? [] : [...mergeKubeconfigs(files).contexts.keys()];
-}
-
 const impersonating = (user: Fields, { as, asGroup }: ClusterOptions): Fields => ({
   ...user,
   ...(as && { as }),

@@ -1,11 +1,11 @@
-/** Finds the cluster that a recovery point was captured from among the user's contexts, so that a recovery can fence it. */
+/** Finds the cluster that a recovery point was captured from in the user's kubeconfig, so that a recovery can fence it. */
 
 import { answerWithin } from '../../controllers/optional-read.ts';
 import { seconds } from '../../domain/base/time.ts';
 import type { OpenPoint } from '../../replication/engine.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { NAMESPACES } from '../../system/kube/resource-types.ts';
-import { type ClusterOptions, chooseConnection, contextNames } from '../connection/objective.ts';
+import { type ClusterOptions, chooseConnection } from '../connection/objective.ts';
 import type { CliContext } from '../context.ts';
 
 /** As long as a failover waits for a silent source. */
@@ -20,25 +20,26 @@ export async function isSourceOf(point: OpenPoint, cluster: Cluster, signal: Abo
   );
 }
 
-/** Each context may need a login, so one with the region's name is the only one asked. The caller closes the result. */
+/**
+ * Contacts only the context that the user has named, or else the one with the region's name. Any other may need a login,
+ * or be a clone of the source with the same UIDs.
+ * @returns the cluster, which the caller closes, or why there is none
+ */
 export async function findSource(
   point: OpenPoint,
-  options: ClusterOptions,
+  options: ClusterOptions & { readonly sourceContext?: string },
   cli: CliContext,
-): Promise<Cluster | undefined> {
-  const [choice, { sourceRegion }] = [{ ...options, ...cli }, point.manifest];
-  const names = await contextNames(choice);
-  let source: Cluster | undefined;
-  const ask = async (context: string): Promise<void> => {
-    const chosen = await chooseConnection({ ...choice, context }, cli.clock.now());
-    if (chosen.kind === 'problem') return;
-    const cluster = cli.connect(chosen.connection, context);
-    const answer = await answerWithin(cli.clock, MAX_SILENCE, cli.signal, (signal) =>
-      isSourceOf(point, cluster, signal),
-    );
-    if (answer.kind === 'answered' && answer.value) source ??= cluster;
-    if (source !== cluster) await cluster.close();
-  };
-  await Promise.all((names.includes(sourceRegion) ? [sourceRegion] : names).map(ask));
-  return source;
+): Promise<Cluster | string> {
+  const context = options.sourceContext ?? point.manifest.sourceRegion;
+  const chosen = await chooseConnection({ ...options, ...cli, context }, cli.clock.now());
+  if (chosen.kind === 'problem') return `${chosen.message}. Name its context with --source-context`;
+  const cluster = cli.connect(chosen.connection, context);
+  const answer = await answerWithin(cli.clock, MAX_SILENCE, cli.signal, (signal) =>
+    isSourceOf(point, cluster, signal),
+  );
+  if (answer.kind === 'answered' && answer.value) return cluster;
+  await cluster.close();
+  return answer.kind === 'failed'
+    ? `context ${context} does not answer: ${answer.problem}`
+    : `context ${context} lacks the captured namespaces. Name another with --source-context`;
 }

@@ -64,3 +64,34 @@ test.each([
     expect(stdout.includes('recovery point: ')).toBe(!asks);
   },
 );
+
+test.each([
+  [[], ['main'], '--source-context'],
+  [['--source-context', 'elsewhere'], ['main', 'elsewhere'], 'context elsewhere lacks'],
+  [['--source-context', 'elsewhere', '--rehearsal'], ['main'], 'this is a rehearsal'],
+  [['--source-context', 'typo'], [], 'no context "typo"'],
+])('with %j, recover contacts only the contexts %j', async (flags, contexts: string[], text) => {
+  const home = await mkdtemp(join(tmpdir(), 'antipode-contexts-'));
+  onTestFinished(() => rm(home, { recursive: true }));
+  await makePoint(withoutKey(directoryStore(home)), 0, 'value', new AbortController().signal);
+  const { cluster } = memoryCluster('any', { '': ['Namespace', 'ConfigMap', 'Secret', 'Pod'] });
+  const contacted: string[] = [];
+
+  const { stdout, stderr } = await run(
+    ['recover', `${shop.namespace}/${shop.name}`, '--store', home, '--filename', 'new.yaml', ...flags],
+    {
+      answer: 'no',
+      files: fileOf({}),
+      cli: {
+        clock: manualClock(),
+        connect: (_, context) => {
+          contacted.push(context);
+          return { ...cluster, close: async () => undefined };
+        },
+      },
+    },
+  );
+
+  expect(contacted).toEqual(contexts);
+  expect(stdout + stderr).toContain(text);
+});

@@ -65,6 +65,7 @@ export const addRecoverCommand: AddCommand = (program, cli, ended) => {
       'kubeconfig of the cluster to recover into (default: KUBECONFIG, ~/.kube/config)',
     )
     .option('--context <name>', 'its context (default: the current context)')
+    .option('--source-context <name>', "the source's context, to fence it first (default: the region's name)")
     .option('--image <repository[:tag]>', 'first install the mover, if the cluster is new', parseImage)
     .option('-f, --filename <file>', "YAML with the DRScenario (default: the recovery point's own copy)")
     .option('--restart', 'restore again although this cluster has an earlier recovery, such as a rehearsal')
@@ -85,6 +86,9 @@ export const addRecoverCommand: AddCommand = (program, cli, ended) => {
       if (!given.all && (given.only ?? given.except) !== undefined)
         command.error('error: --only and --except need --all');
       if (!given.all && given.includeDeleted === true) command.error('error: --include-deleted needs --all');
+      const context = given.sourceContext;
+      const source = context && (await chooseConnection({ ...given, ...cli, context }, cli.clock.now()));
+      if (source && source.kind === 'problem') return ended(problem(`--source-context: ${source.message}`));
       const prepared = given.image && (await prepareCluster(given, cli));
       if (prepared?.kind === 'problem') return ended(prepared);
       ended(

@@ -44,6 +44,7 @@ import type { OpenStore } from './store-options.ts';
 
 export interface RecoverOptions extends ScenarioOptions, CommonOptions, YesOption {
   readonly filename?: string;
+  readonly sourceContext?: string;
   readonly journalNamespace: string;
   readonly restart?: boolean;
   readonly rehearsal?: boolean;
@@ -125,8 +126,9 @@ export async function prepareRecovery(
   const owner = await readOwnerRecord(store, scenario, signal);
   const { confirmedAt } = await withConfirmation({ name, digest: point.digest }, store, signal);
   const leavesSource = options.rehearsal === true || last?.status.phase === 'Succeeded';
+  const found = leavesSource ? 'this is a rehearsal' : await findSource(point, options, cli);
   return {
-    source: leavesSource ? undefined : await findSource(point, options, cli),
+    source: typeof found === 'string' ? undefined : found,
     scenario: point.manifest.scenario,
     context: cluster.name,
     target: { ...cluster, name: recovery.region },
@@ -156,6 +158,9 @@ export async function prepareRecovery(
         (replicator) =>
           `replicator ${replicator} is skipped, because its signing key is in the objective cluster. Promote its system manually before you continue`,
       ),
+      typeof found === 'string'
+        ? `${sourceRegion} is not fenced: ${found}. If it is still serving, both regions will run the application (split-brain risk)`
+        : `${sourceRegion} answers as context ${found.name} (${found.server}): the application's Pods there are stopped first. Its last writes are copied, unless you named a point`,
     ],
   };
 }
@@ -203,7 +208,7 @@ function withoutMoverSecret(spec: DRScenarioSpec): DRScenarioSpec {
 }
 
 export function describeRecovery(
-  { scenario, point, confirmedAt, source, target, context, place, facts, warnings }: Recovery,
+  { scenario, point, confirmedAt, target, context, place, facts, warnings }: Recovery,
   now: Instant,
 ): string {
   const { name, sourceRegion, objects, volumes = [], capturedAt } = point.manifest;
@@ -225,11 +230,7 @@ export function describeRecovery(
       ...(sharesCredentials
         ? ['mover Pods in that cluster receive your credentials for the store while they run']
         : []),
-
       ...warnings,
-      source
-        ? `${sourceRegion} answers as context ${source.name}: the application is stopped there first. Its last writes are copied, unless you named a point`
-        : `${sourceRegion} is not fenced, because it does not answer in your kubeconfig or this is a rehearsal. If it is still serving, both regions will run the application (split-brain risk)`,
     ],
   );
 }

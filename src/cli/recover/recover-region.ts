@@ -72,7 +72,9 @@ export function recoverRegion(
             : []),
           'mover Pods without an identity of their own receive your credentials for the store',
           ...(options.restart === true ? ['earlier recoveries in that cluster are replaced'] : []),
-          `${region} is fenced first if it answers in your kubeconfig, unless this is a rehearsal. Otherwise it may still be serving, and both regions will run the applications (split-brain risk)`,
+          options.rehearsal === true
+            ? `${region} is not fenced, because this is a rehearsal`
+            : `the applications' Pods in context ${options.sourceContext ?? region} are stopped first, if that is ${region} and answers. Otherwise both regions may run them (split-brain risk)`,
         ],
       ),
     );
