@@ -92,8 +92,8 @@ interface RunState {
   rules?: readonly CompiledReadiness[];
   /** Set once the step `close` has tried to read what serves in the source. */
   served?: Reading;
-  /** Set once it has let the replicas of the source's databases catch up. */
-  isDrained?: true;
+  /** When it last let the replicas of the source's databases catch up. */
+  drainedAt?: Tick;
   /** When that step first found the source's Pods stopped. */
   stoppedAt?: Tick;
   /** The final capture of a planned move. */

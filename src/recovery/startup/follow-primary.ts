@@ -4,7 +4,7 @@
  * only primary, so a database that keeps its roles is left alone.
  */
 import { arrayAt, textAt } from '../../api/fields.ts';
-import type { KubeObject } from '../../api/object.ts';
+import { type KubeObject, mainOwnerOf } from '../../api/object.ts';
 import { parseHealth } from '../../domain/data/databases/health.ts';
 import { rankPrimaries } from '../../domain/data/databases/leader.ts';
 import { expectedPods, type Member, membersIn } from '../../domain/data/startup/members.ts';
@@ -21,7 +21,10 @@ export async function followPrimary(
   context: StartContext,
   signal: AbortSignal,
 ): Promise<void> {
-  const expected = membersIn(expectedPods(set), context).filter(canFollow);
+  // Any other member may be empty, or have data of its own. A disconnected replica names no cluster.
+  const expected = membersIn(expectedPods(set), context)
+    .filter(canFollow)
+    .filter(({ copy }) => copy?.cluster !== undefined || copy?.role === 'replica');
   const clusters = new Set(expected.flatMap(({ copy }) => copy?.cluster ?? []));
   // Members that were apart in the source may be shards.
   if (expected.length < 2 || clusters.size !== 1 || context.onLostWrites === undefined) return;
@@ -43,6 +46,7 @@ export async function followPrimary(
       ...member,
       health: parseHealth(result?.lines ?? [], result?.kind === 'printed'),
       isBehind: member.copy?.isBehind ?? member.copy?.isHealthy !== true,
+      isExpected: member.copy?.role === 'primary' && mainOwnerOf(set) === undefined,
       startedAt: textAt(status, 'state', 'running', 'startedAt') ?? '',
     };
   });
@@ -50,8 +54,7 @@ export async function followPrimary(
   const address = textAt(leader?.pod, 'status', 'podIP');
   if (leader === undefined || address === undefined) return;
   let isJoined = members.every(({ health }) => health.role !== undefined);
-  // A member without a record may have data of its own.
-  for (const rival of rivals.filter(({ copy }) => copy !== undefined)) {
+  for (const rival of rivals) {
     const peers = [`${leader.name} ${address}`];
     const result = await runFor(rival, { script: 'follow', mode: 'Stopped', peers }, context, signal);
     isJoined &&= result?.kind === 'printed';

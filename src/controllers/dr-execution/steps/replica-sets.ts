@@ -5,7 +5,7 @@ import { parseRefKey } from '../../../api/object.ts';
 import { truncate } from '../../../api/truncate.ts';
 import { MAX_PVC_FINDINGS } from '../../../api/v1alpha1/dr-execution-report.ts';
 import { firstFew } from '../../../domain/base/first-few.ts';
-import { seconds } from '../../../domain/base/time.ts';
+import { between, seconds } from '../../../domain/base/time.ts';
 import {
   type CheckedMember,
   describeSplits,
@@ -13,7 +13,7 @@ import {
   workedInSource,
 } from '../../../domain/data/databases/cluster-health.ts';
 import { parseHealth } from '../../../domain/data/databases/health.ts';
-import { membersBehind, replicaSetsIn } from '../../../domain/data/databases/leader.ts';
+import { doubtsAboutWrites, membersBehind, replicaSetsIn } from '../../../domain/data/databases/leader.ts';
 import { commandFor, profilesOf } from '../../../domain/data/databases/profiles.ts';
 import { podOfDatabase } from '../../../domain/data/databases/recognise.ts';
 import { databasesIn } from '../../../domain/data/databases/test-coverage.ts';
@@ -38,6 +38,8 @@ export const SCRIPT_TIMEOUT = seconds(30);
 const MAX_PROBLEM = 400;
 /** The Pods then stop anyway, and only the primary counts as complete. */
 const MAX_DRAIN = seconds(15);
+/** A pause ends by itself, so a primary whose deletion has failed for this long is drained again. */
+const DRAIN_LIFETIME = seconds(30);
 
 type Recorded = CheckedMember['source'];
 
@@ -65,7 +67,7 @@ async function checkInSource(
     const { namespace = '' } = parseRefKey(source.claim) ?? {};
     const pod = podOfDatabase(source, await listOf(cluster, PODS, { namespace }, signal));
     const profile = profilesIn(context).find(({ name }) => name === source.profile);
-    if (pod === undefined || profile === undefined) return [];
+    if (pod === undefined || pod.metadata.deletionTimestamp !== undefined || profile === undefined) return [];
     const place = { namespace, name: pod.metadata.name, container: source.container };
     const run = async (script: 'health' | 'drain', peers: readonly string[] = []) => {
       const command = commandFor(script, { ...source, profile, mode: 'Copy', peers });
@@ -104,21 +106,28 @@ export async function checkNoSplit(
   };
 }
 
-/** Runs once, just before the source's Pods are deleted, and records which members have every write. */
+/** Runs just before the source's Pods are deleted, and records which members have every write. */
 export async function drainPrimaries(
   cluster: Cluster,
   context: StepContext,
   signal: AbortSignal,
 ): Promise<void> {
   const { world, cache, deps } = context;
-  if (cache.run.isDrained === true) return;
+  const { drainedAt } = cache.run;
+  if (drainedAt !== undefined && between(drainedAt, deps.clock.tick()) < DRAIN_LIFETIME) return;
   const complete = new Set(world.execution.status.findings?.completeMembers);
   const drain = async (set: readonly Recorded[], bounded: AbortSignal): Promise<void> => {
     const members = await checkInSource(set, cluster, context, bounded);
     const primaries = members.filter(({ check }) => check.health.role === 'primary');
     const [primary, second] = primaries;
-    for (const { source, check } of primaries)
-      if (check.health.cluster === primary?.check.health.cluster) complete.add(source.claim);
+    if (primary !== undefined) for (const { claim } of set) complete.delete(claim);
+    for (const { source } of primaries) complete.add(source.claim);
+    // A failover does not run the preflight check that refuses this.
+    const splits = second === undefined ? [] : describeSplits(members, () => false);
+    recordDoubts(
+      splits.map((split) => `In the source, ${split}. Only one of them keeps its writes`),
+      context,
+    );
     const replicas = members.filter(({ check: { health } }) => health.role === 'replica' && health.isHealthy);
     if (primary === undefined || second !== undefined || replicas.length === 0) return;
     const result = await primary.run(
@@ -132,7 +141,7 @@ export async function drainPrimaries(
     const sets = replicaSetsIn(point?.captured.volumes, profilesIn(context));
     await inParallel(sets, EXEC_CONCURRENCY, (set) => drain(set, bounded));
   });
-  cache.run.isDrained = true;
+  cache.run.drainedAt = deps.clock.tick();
   if (complete.size > 0) context.record({ completeMembers: [...complete].slice(0, MAX_PVC_FINDINGS) });
 }
 
@@ -151,15 +160,11 @@ export const restoredBehind = (context: RestoreContext): readonly string[] =>
       )
     : [];
 
-/** Withdraws the claim that the move has lost nothing if a member leads that was not seen to have every write. */
-export function checkLeaders(members: readonly CheckedMember[], context: RestoreContext): void {
-  const behind = restoredBehind(context);
-  for (const { source, check } of members)
-    if (check.kind === 'ran' && check.health.role === 'primary' && behind.includes(source.claim))
-      context.record({
-        mayLackWrites: true,
-        notes: [
-          `Pod ${source.pod} is now the primary of ${source.profile}, but was a replica in ${context.world.plan.sourceRegion}, and may lack the last writes. The volume of the former primary in recovery point ${context.point.manifest.name} has them`,
-        ],
-      });
+/** Withdraws the claim that the move has lost nothing. */
+function recordDoubts(doubts: readonly string[], { record }: StepContext): void {
+  const notes = doubts.map((doubt) => `${doubt}. Each member's volume is in the recovery point`);
+  if (notes.length > 0) record({ mayLackWrites: true, notes });
 }
+
+export const checkLeaders = (members: readonly CheckedMember[], context: RestoreContext): void =>
+  recordDoubts(doubtsAboutWrites(members, restoredBehind(context)), context);

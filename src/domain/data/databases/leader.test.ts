@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { type CheckedMember, describeSplits, judgeDatabases } from './cluster-health.ts';
 import { parseHealth } from './health.ts';
-import { membersBehind, rankPrimaries } from './leader.ts';
+import { doubtsAboutWrites, membersBehind, rankPrimaries } from './leader.ts';
 
 /** @param state such as `primary a`: the role and the cluster */
 const health = (state: string) =>
@@ -67,4 +67,24 @@ test.each([
 
 test('accepts members that were apart in the source and have merged', () => {
   expect(judgeDatabases(members(APART, WHOLE)).map(({ state }) => state)).toEqual(['healthy']);
+});
+
+test.each([
+  ['a complete member leads', WHOLE, WHOLE, [0, 2], []],
+  ['a member that was behind leads', WHOLE, ['primary a', 'replica a', 'replica a'], [0, 2], ['db-0']],
+  ['rival primaries have merged', APART, WHOLE, [], ['db-0', 'db-2']],
+  ['independent servers stay apart', APART, APART, [], []],
+])('finds the members that may have cost writes if %s', (_, recorded, live, behind: number[], pods) => {
+  expect(doubtsAboutWrites(members(recorded, live), behind.map(claim))).toEqual(
+    pods.map((pod) => expect.stringContaining(pod)),
+  );
+});
+
+test('does not assume that a complete member leads where none can be checked', () => {
+  const unchecked = members(WHOLE).map((one) => ({
+    ...one,
+    check: { kind: 'impossible', problem: '' } as const,
+  }));
+  expect(doubtsAboutWrites(unchecked, [claim(0)])).toHaveLength(1);
+  expect(doubtsAboutWrites(unchecked, [])).toEqual([]);
 });

@@ -44,16 +44,38 @@ export const membersBehind = (
       .map(({ claim }) => claim);
   });
 
+/**
+ * Returns the reasons why restored databases may have discarded acknowledged writes.
+ * @param behind the PVCs of the members that may lack some
+ */
+export const doubtsAboutWrites = (members: readonly CheckedMember[], behind: readonly string[]): string[] =>
+  databasesOf(members).flatMap((database) => {
+    const roleOf = ({ check }: CheckedMember) => (check.kind === 'ran' ? check.health.role : undefined);
+    const hasPrimary = database.some((one) => roleOf(one) === 'primary');
+    const clusters = new Set(database.filter(roleOf).flatMap(({ source }) => source.health?.cluster ?? []));
+    return database.flatMap((member) => {
+      const { pod, profile, claim, health } = member.source;
+      if (clusters.size > 1 && health?.role === 'primary' && roleOf(member) === 'replica')
+        return `Pod ${pod} was a second primary of ${profile} in the source, and has discarded its own writes to become a replica`;
+      const mayLead = hasPrimary ? roleOf(member) === 'primary' : member.check.kind === 'impossible';
+      return mayLead && behind.includes(claim)
+        ? `Pod ${pod} ${hasPrimary ? 'is now' : 'cannot be checked, and may be'} the primary of ${profile}, but was a replica in the source, and may lack the last writes`
+        : [];
+    });
+  });
+
 export interface StartedMember {
   readonly health: MemberHealth;
   readonly isBehind: boolean;
+  /** It was the primary, and no operator would point its clients and replicas at another. */
+  readonly isExpected?: boolean;
   /** In RFC 3339. */
   readonly startedAt: string;
 }
 
 /**
  * Orders the primaries among the members of one database, so that the others should follow the first. Of the complete
- * members, that is the one that clients have most likely written to: it has replicas, or has run the longest.
+ * members, that is the one that clients have most likely written to: it has replicas, is expected, or ran first.
  */
 export function rankPrimaries<M extends StartedMember>(members: readonly M[]): readonly M[] {
   const sizeOf = ({ health }: M): number =>
@@ -64,6 +86,7 @@ export function rankPrimaries<M extends StartedMember>(members: readonly M[]): r
       (a, b) =>
         Number(a.isBehind) - Number(b.isBehind) ||
         sizeOf(b) - sizeOf(a) ||
+        Number(b.isExpected === true) - Number(a.isExpected === true) ||
         Date.parse(a.startedAt) - Date.parse(b.startedAt),
     );
   // The primaries of a sharded cluster are no rivals.

@@ -21,6 +21,7 @@ export const memberCopy = z.object({
   paths: z.array(z.string()).readonly(),
   hasNoShell: z.literal(true).optional(),
   cluster: z.string().optional(),
+  role: z.enum(['primary', 'replica']).optional(),
   isHealthy: z.boolean().optional(),
   isNewest: z.boolean().optional(),
   /** It may lack writes that its primary has acknowledged. */
@@ -54,6 +55,7 @@ export function memberCopies(volumes: readonly PointVolume[] = []): readonly Mem
         paths,
         hasNoShell,
         cluster: health?.cluster,
+        role: health?.role,
         isHealthy: health?.isHealthy,
         isNewest: rankOf(database) === highest,
         isBehind: health?.isHealthy === false,

@@ -131,6 +131,13 @@ describe('reportOf', () => {
       expect(rollbackReport({ ...rolledBack, passedFences: ['from'] })).toBeUndefined();
     });
 
+    test('the loss of a rollback is unknown if a database has discarded writes', () => {
+      const rolledBack = { ...facts, steps: [close, step('reopen', 'Reopen', '2026-01-01T00:01:00Z')] };
+      const report = rollbackReport({ ...rolledBack, mayLackWrites: true, dataNotes: ['writes are lost'] });
+
+      expect(report?.lost).toBe('an unknown amount');
+    });
+
     test('a final capture hides neither a carried nor a missing volume', () => {
       const carried = {
         claim: 'db',

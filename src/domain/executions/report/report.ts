@@ -307,7 +307,7 @@ export function rollbackReport(facts: ReportFacts): ExecutionReport | undefined 
   const stoppedAt = fromRfc3339(steps.find(({ kind }) => kind === 'Close')?.startedAt) ?? startedAt;
   const took = span(stoppedAt, now);
   return {
-    ...lossFields(writes === undefined && !isPassed ? NOTHING : UNKNOWN),
+    ...lossFields(writes === undefined && !isPassed && facts.mayLackWrites !== true ? NOTHING : UNKNOWN),
     lossIsGrowing: writes !== undefined && writes.until === undefined,
     achievedRtoMillis: took,
     took: formatDuration(took),
