@@ -20,6 +20,7 @@ import type { ActWorld } from '../gather.ts';
 import { unfinishedMembers } from '../group/members.ts';
 import { type Opened, openPoint } from '../open-point.ts';
 import { afterAll, hookContextOf } from './after-restore.ts';
+import { lateCrdNotes } from './late-crds.ts';
 import { unchangedPvcs, verifyPvcs } from './restored-pvcs.ts';
 import type { StepActions, StepContext } from './step.ts';
 
@@ -111,8 +112,10 @@ async function collectReportData(
   const { point } = opened;
   const access = deps.clusters.region(world.plan.recoveryRegion);
   const pvcs = (point.manifest.volumes ?? []).map(({ claim }) => claim);
-  if (hasTrait(world.plan, 'changesProduction') && access.kind === 'available')
+  if (hasTrait(world.plan, 'changesProduction') && access.kind === 'available') {
     await verifyPvcs(pvcs, { ...context, point, target: access.cluster }, signal);
+    record({ notes: await lateCrdNotes(objectsIn(point), access.cluster, deps.clock, signal) });
+  }
   if (isMove(world.plan)) {
     const hosts = await describeUnswitchedHosts(point, context, signal);
     record({ notes: [...hosts, ...(await missingDependencyNotes(point, world, deps, signal))] });

@@ -156,7 +156,7 @@ export async function recheckPlatform(check: PlatformCheck): Promise<Lacking> {
 
 const isAvailable = (workload: KubeObject): boolean => (replicasOf(workload)?.available ?? 0) > 0;
 
-const isVisible = (key: string, source: Cluster): boolean =>
+export const isVisible = (key: string, source: Cluster): boolean =>
   allows(grantOf(source), toUse(parseRefKey(key)?.namespace ?? '', 'namespaces'));
 
 interface ControllerCheck extends Reading, Pick<PlatformCheck, 'restored' | 'recovery'> {

@@ -114,14 +114,17 @@ export const writesCustomStatus = ({ rules }: Controller): boolean =>
 /** How strongly a workload's permissions suggest that it is the controller of a kind. */
 export const EVIDENCE = { none: 0, possible: 1, likely: 2, writesStatus: 3 } as const;
 
+export const allowsWatch = (rule: unknown, { group, resource }: Resource): boolean =>
+  lists(rule, 'apiGroups', group) &&
+  lists(rule, 'resources', resource, '*') &&
+  lists(rule, 'verbs', 'watch', '*');
+
 /** @param namespace of the served object */
 export function evidenceFor(controller: Controller, served: Resource, namespace?: string): number {
   const { group, resource } = served;
   const all = [...new Set([undefined, namespace])].flatMap((scope) => controller.rules.get(scope) ?? []);
   const rules = all.filter((rule) => lists(rule, 'apiGroups', group));
-  const watches = rules.some(
-    (rule) => lists(rule, 'resources', resource, '*') && lists(rule, 'verbs', 'watch', '*'),
-  );
+  const watches = rules.some((rule) => allowsWatch(rule, { group, resource }));
   const changes = (...names: readonly string[]): boolean =>
     watches && rules.some((rule) => writes(rule) && lists(rule, 'resources', ...names));
   if (changes(`${resource}/status`, '*/status')) return EVIDENCE.writesStatus;
