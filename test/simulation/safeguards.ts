@@ -11,6 +11,16 @@ export const SAFEGUARDS: Record<string, Safeguard> = {
     description: 'Rolling back a planned move that fails before DNS is switched',
     edits: [{ file: 'src/domain/records/journal/rollback.ts', from: 'needed.every(', to: 'needed.some(' }],
   },
+  'reader-wait': {
+    description: 'Prolonging the wait of a mover only with a task or a move',
+    edits: [
+      {
+        file: 'src/replication/volumes/mover/backup/waiting-reader.ts',
+        from: 'isForMove || reader.isForMove',
+        to: 'true',
+      },
+    ],
+  },
   drain: {
     description: 'Letting the replicas catch up before a move stops their primary',
     edits: [

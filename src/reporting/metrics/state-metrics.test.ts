@@ -19,3 +19,12 @@ it('stops reporting Protected when the point expires without a reconcile', async
 
   expect(await registry.metrics()).toMatch(/phase="AtRisk"\} 1.*kind="Expired"\} 1/s);
 });
+
+it('reports a planned move with the label that alert rules match', async () => {
+  const registry = new Registry();
+  const state = { phase: 'Moving', lastExecution: undefined, conditions: [] } as const;
+  stateMetrics(registry, manualClock()).scenarioState('dr/shop', state);
+
+  expect(await registry.metrics()).toContain('phase="FailingOver"} 1');
+  expect(await registry.metrics()).not.toContain('phase="Moving"');
+});

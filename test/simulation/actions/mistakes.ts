@@ -9,7 +9,7 @@ import type { ApiObject } from '../kubernetes/objects.ts';
 import { dr } from '../world/cli.ts';
 import { documentSetOf } from '../world/content.ts';
 import { MOVER_NAMESPACE } from '../world/installation.ts';
-import { unfinished } from '../world/resources.ts';
+import { scenarios, unfinished } from '../world/resources.ts';
 import type { World } from '../world/world.ts';
 import { type Action, type Actions, choice, forEachApplication } from './action.ts';
 
@@ -120,8 +120,11 @@ async function restoreSecret(world: World, home: ModelCluster): Promise<void> {
   await expectOutput(world, `${command} --point ${point}`, /restored objects/);
 }
 
-/** The policy denies Pods in the namespace itself, and not in its stand-in. */
-async function moveDespitePolicy(world: World, home: ModelCluster): Promise<void> {
+/**
+ * The policy denies Pods in the namespace itself, and not in its stand-in.
+ * @param hasDeployer the namespace then cannot be restored early, so the move finds the denial late, and rolls back
+ */
+async function moveDespitePolicy(world: World, home: ModelCluster, hasDeployer = false): Promise<void> {
   const [, { api }] = world.regions;
   const label = (staged: string | null) =>
     home.api
@@ -139,8 +142,22 @@ async function moveDespitePolicy(world: World, home: ModelCluster): Promise<void
   api.create({ kind: 'ValidatingAdmissionPolicyBinding', metadata, spec });
   const command = `switchover ${SCENARIO} --from west --yes`;
   label('true');
+  const labels = {
+    'kustomize.toolkit.fluxcd.io/name': 'web',
+    'kustomize.toolkit.fluxcd.io/namespace': 'flux',
+  };
+  if (hasDeployer)
+    for (const set of home.api.all('StatefulSet', namespace)) home.api.patch(set, { metadata: { labels } });
   await world.wait(3);
   await dr(world, `capture ${SCENARIO}`);
+  if (hasDeployer) {
+    await world.wait(60);
+    const feasible = scenarios(world)[0]?.status?.conditions?.find(({ type }) => type === 'Feasible');
+    world.judge('obstacle-not-shown', feasible?.status !== 'Unknown' && `Feasible is ${feasible?.status}`);
+    await expectOutput(world, command, /rolled back.*frozen/s);
+    remove(world.otherRegion(home), [api.get('ValidatingAdmissionPolicyBinding', '', metadata.name)]);
+    return;
+  }
   await expectOutput(world, command, /nothing was fenced.*frozen/s);
   // The label that the first attempt has left must not refuse the second.
   label(null);
@@ -207,5 +224,6 @@ export const MISTAKE_ACTIONS: Actions = {
   'restore-deleted-workload': ofLogin((world, home) => restoreWorkload(world, home, WORKLOAD)),
   'restore-workload-without-namespace': ofLogin((world, home) => restoreWorkload(world, home, ['Namespace'])),
   'move-despite-policy': ofLogin(moveDespitePolicy),
+  'move-despite-policy-and-flux': ofLogin((world, home) => moveDespitePolicy(world, home, true)),
   'repair-swap-manually': ofLogin(repairSwap),
 };

@@ -106,6 +106,31 @@ export const PROTECTION_ACTIONS: Actions = {
       );
     }),
   },
+  // A capture reads the CSI driver for its waiting mover, and then the mover's settings for that mover's task.
+  'cancel-captures-before-their-tasks': {
+    weight: 0,
+    choices: forEachScenario((world, scenario) =>
+      choice('', async () => {
+        let expected: string[] = [];
+        world.queueMillis = ({ name }, { path }) => {
+          if (name !== 'west' || expected[0] === undefined || !path.includes(expected[0])) return 0;
+          expected.shift();
+          return expected.length === 0 ? 20_000 : 0;
+        };
+        const suspend = (value: boolean) => world.objective.api.patch(scenario, { spec: { suspend: value } });
+        for (const end = world.now + 380_000; world.now < end; suspend(false)) {
+          expected = ['/csidrivers/', '/configmaps/antipode-mover'];
+          const isReached = await world.until(180, () => expected.length === 0, 0.1);
+          world.judge('unexpected-error', !isReached && 'no capture has kept a waiting mover');
+          await world.wait(14);
+          // The mover of a scenario that stays suspended is removed as a leftover.
+          suspend(true);
+          await world.wait(0.3);
+        }
+        world.queueMillis = undefined;
+      }),
+    ),
+  },
   'delete-scenario': {
     weight: 2,
     choices: forEachScenario((world, scenario) => choice('', () => world.objective.api.remove(scenario))),

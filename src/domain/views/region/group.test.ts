@@ -10,6 +10,7 @@ import {
   groupMembers,
   groupSteps,
   isDueFor,
+  isStartingAlone,
   isStartingOthers,
   knownNamespaces,
   namedWhileMoving,
@@ -124,4 +125,21 @@ it('keeps the prediction through a retry', () => {
   const failed = steps.map((step) => ({ ...step, phase: 'Failed' as const }));
 
   expect(applyControl(failed, { isRetry: true }, instant(0))).toEqual(steps);
+});
+
+it.each([
+  ['has just started', 5, 5, true],
+  ['is stuck', 61, 61, false],
+  ['has queued for ten minutes', 601, 5, false],
+])('reprotection waits for a failover that %s', (_, created, started, waits) => {
+  const before = (age: number) => new Date(NOW - age * 1000).toISOString();
+  const execution = {
+    apiVersion: 'antipode.dev/v1alpha1',
+    kind: 'DRExecution',
+    metadata: { name: 'other', creationTimestamp: before(created) },
+    spec: { kind: 'Failover' },
+    status: { phase: 'Running', startedAt: before(started) },
+  };
+
+  expect(isStartingAlone(execution, instant(NOW))).toBe(waits);
 });
