@@ -37,6 +37,16 @@ export const SAFEGUARDS: Record<string, Safeguard> = {
       { file: 'src/replication/restore/transfer-fields.ts', from: "['Secret', 'ConfigMap']", to: "['']" },
     ],
   },
+  'operated-first': {
+    description: "Restoring an operator's resources before its leftover workloads are unfenced",
+    edits: [
+      {
+        file: 'src/controllers/dr-execution/steps/operated-leftovers.ts',
+        from: 'left.length === 0',
+        to: 'true',
+      },
+    ],
+  },
   'fence-retains': {
     description: 'Retaining volumes before a fence stops their Pods',
     edits: [

@@ -6,7 +6,7 @@
  * decided again. An owned object is force-applied with its uid as a precondition, so that a replacement with the same
  * name is rejected.
  */
-import { definedFields, fieldsAt, isFields, pick } from '../../api/fields.ts';
+import { definedFields, fieldsAt, isFields, numberAt, pick } from '../../api/fields.ts';
 import { groupOf, type KubeObject, type OwnerReference } from '../../api/object.ts';
 import {
   FIELD_MANAGER,
@@ -141,7 +141,8 @@ export async function labelAsOurs(
 
 /**
  * Starts an operator's object that Antipode has stopped. It gets the point's Pod template and replicas, because the
- * operator may be slow to update it, and an old version must not start on new data. @throws KubeError
+ * operator may be slow to update it, and an old version must not start on new data. One that the operator has started
+ * keeps its spec, or its Pods would be replaced twice. @throws KubeError
  */
 export function resume(
   cluster: Cluster,
@@ -152,7 +153,10 @@ export function resume(
   const current = pick(fieldsAt(captured, 'spec'), existing.kind === 'Job' ? [] : ['template', 'replicas']);
   const started = revert(existing);
   const spec = fieldsAt(started, 'spec');
-  const patch = mergePatchTo({ ...started, ...(spec && { spec: { ...spec, ...current } }) }, existing);
+  const isRunning = (numberAt(existing, 'spec', 'replicas') ?? 0) > 0;
+  const patch = isRunning
+    ? {}
+    : mergePatchTo({ ...started, ...(spec && { spec: { ...spec, ...current } }) }, existing);
   const annotations = {
     ...fieldsAt(patch, 'metadata', 'annotations'),
     [STANDBY_ANNOTATION]: null,

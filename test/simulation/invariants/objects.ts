@@ -82,6 +82,8 @@ export function watchOperatorObjects(world: World): void {
 /** The StatefulSet that an operator has left in a region waits for the restore of its Queue. */
 function checkStartedInTurn(world: World, region: string, pod: ApiObject): void {
   if (pod.metadata.ownerReferences?.[0]?.kind !== 'StatefulSet') return;
+  // If the operator undoes the stop, the Queue is restored before the region is unfenced. templates.ts checks that.
+  if (world.setup.template === 'inherited') return;
   const early = (world.objective.api.all('DRExecution') as readonly Execution[]).find((execution) => {
     const { plan, steps = [] } = execution.status ?? {};
     return (

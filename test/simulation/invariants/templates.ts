@@ -1,7 +1,6 @@
 /** An operator that copies metadata into its Pod template gets no reason from Antipode to restart the application. */
 import { at } from '../../../src/api/fields.ts';
 import { RECOVERY_POINT_ANNOTATION } from '../../../src/api/ownership.ts';
-import { unfinished } from '../world/resources.ts';
 import type { World } from '../world/world.ts';
 
 export function watchTemplates(world: World): void {
@@ -14,13 +13,9 @@ export function watchTemplates(world: World): void {
         template.includes(RECOVERY_POINT_ANNOTATION) && `the Pod template in ${name} names a recovery point`,
       );
       if (old === undefined || template === JSON.stringify(at(old, 'spec', 'template'))) return;
-      const isRestoring = unfinished(world).some(({ status }) =>
-        status?.steps?.some(({ kind, phase }) => kind === 'Restore' && phase !== 'Succeeded'),
-      );
       world.judge(
         'restarted-after-move',
-        !isRestoring &&
-          api.get('Pod', 'login', 'web-0') !== undefined &&
+        api.get('Pod', 'login', 'web-0') !== undefined &&
           `the Pod template in ${name} changed while its Pod ran`,
       );
     });

@@ -282,19 +282,23 @@ export class ModelAddOn {
       return keepPod(cluster, queue);
     }
     const isStrict = this.#world.setup.habits === 'strict';
+    const inherits = this.#world.setup.template === 'inherited';
     const isBound = !isStrict || isTest || keepBinding(cluster, queue);
     const metadata = {
       namespace,
       name: 'web',
       labels,
       annotations,
-      ownerReferences: [{ ...referenceTo(queue), controller: isStrict }],
+      ownerReferences: [{ ...referenceTo(queue), controller: isStrict || inherits }],
     };
     const spec = isStrict ? strictSpec(queue) : statefulSetSpec('web', ['data']);
     const version = api.get('Secret', namespace, 'password')?.metadata.resourceVersion;
-    // As a Redis operator does, it restarts its Pods whenever one of these changes.
-    const inheritance = this.#world.setup.template === 'inherited' && {
-      spec: { template: { metadata: { labels: inherited ?? {}, annotations: { ...annotations, version } } } },
+    // As a Redis operator does, it undoes a stop, and restarts its Pods whenever one of these changes.
+    const inheritance = inherits && {
+      spec: {
+        replicas: 1,
+        template: { metadata: { labels: inherited ?? {}, annotations: { ...annotations, version } } },
+      },
     };
     const set = api.patch(
       api.get('StatefulSet', namespace, 'web') ?? api.create({ kind: 'StatefulSet', metadata, spec }, ADD_ON),

@@ -32,6 +32,7 @@ import { inParallel } from '../../../system/runtime/parallel.ts';
 import { fillWhileWaiting } from './early-fill.ts';
 import { type FenceContext, fenceStep } from './fencing.ts';
 import { inRegion, type RestoreContext } from './in-region.ts';
+import { updateOperated } from './operated-leftovers.ts';
 import { awaiting, describeUnapplied, isUnapplied, joinMessages } from './unapplied.ts';
 
 export const clear = fenceStep({
@@ -118,6 +119,8 @@ async function clearLeftovers(
   if (transient.length > 0 && transient.every(({ kind }) => kind === 'awaited')) return awaiting(transient);
   if (transient.length > 0)
     return { kind: 'blocked', message: joinMessages(transient.map(describeUnapplied)) };
+  if (!(await updateOperated(clearing, context, signal)))
+    return { kind: 'waiting', message: `operators in ${target.name} are updating their workloads` };
   const stale = await liveObjects(target, clearing.stale, signal);
   // Like the PVCs, finished Jobs must exist before the region is unfenced, or a deployer would run them.
   const notes = [
