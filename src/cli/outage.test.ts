@@ -59,7 +59,7 @@ test('JSON and --list have every scenario', async () => {
 
   expect(scenarios).toHaveLength(15);
   expect(scenarios).toContainEqual(
-    expect.objectContaining({ state: 'Failing over', awaitsDns: true, outage: 'west' }),
+    expect.objectContaining({ state: 'DNS cutover required', awaitsDns: true, outage: 'west' }),
   );
   expect(stdout.match(/why:/g)).toHaveLength(15);
 });

@@ -113,6 +113,8 @@ test('the smallest scenarios protect them', { timeout }, async () => {
   }
 
   await until('Ready', 'Feasible');
+  const phases = await site.run('kubectl -n dr get drs -o jsonpath={.items[*].status.phase}');
+  expect(phases.split(' ')).toEqual(scenarios.map(() => 'Protected'));
 });
 
 test('their DR tests pass, and leave nothing', { timeout }, async () => {

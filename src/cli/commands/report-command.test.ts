@@ -131,9 +131,9 @@ describe('antipode report --download', () => {
   it.each([
     ['the execution is running', withStatus({ phase: 'Running' }), /has not finished/],
     [
-      'an earlier release wrote the report',
+      'the report was not published',
       withStatus({ evidence: stored }),
-      /earlier release.*reports\/fire\.json/,
+      /not published.*reports\/fire\.json/,
     ],
     [
       'the report is too large',

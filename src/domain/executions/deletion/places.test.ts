@@ -19,7 +19,7 @@ const OTHER_PLACES: Readonly<Record<string, readonly string[]>> = {
     'cli/install/releases',
     'controllers/dr-test-cleanup',
     'controllers/recovery-point/publish-points',
-    'replication/points/retention-holds',
+    'replication/points/list',
     'replication/volumes/mover/repository/removed-snapshots',
   ],
   'files that were just written': [
@@ -31,7 +31,7 @@ const OTHER_PLACES: Readonly<Record<string, readonly string[]>> = {
     'recovery/dr-test/isolate',
     'recovery/fencing/fence',
     'recovery/fencing/isolate-pods',
-    'recovery/fencing/virtual-machines',
+    'recovery/fencing/stop-pods',
     'recovery/pvc-restore/hold',
     'replication/replicators/bucket/copied',
     'replication/volumes/volsync/stale-sync',
