@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { anObject } from '../../../test/support/objects.ts';
 import type { KubeObject } from '../../api/object.ts';
-import { checkShared, type SharedRequirements } from './shared-objects.ts';
+import { checkShared, differenceOf, type SharedRequirements } from './shared-objects.ts';
 
 const definition = (versions: readonly object[], spec: object = {}): KubeObject =>
   anObject('CustomResourceDefinition', 'recipes.kitchen.example', {
@@ -160,4 +160,18 @@ describe('an unusable shared object is reported with a cause and a remedy', () =
     expect(use).toMatchObject({ kind: 'unfit', why: { cause: expect.stringContaining(cause) } });
     expect(JSON.stringify(use)).not.toMatch(/delete|remove/);
   });
+});
+
+test('a webhook that a fence made fail open does not differ from its original', () => {
+  const webhook = (failurePolicy: string, annotations: Record<string, string>) => ({
+    apiVersion: 'admissionregistration.k8s.io/v1',
+    kind: 'ValidatingWebhookConfiguration',
+    metadata: { name: 'issuer', annotations },
+    webhooks: [{ name: 'check', failurePolicy }],
+  });
+
+  expect(
+    differenceOf(webhook('Ignore', { 'antipode.dev/parked': 'check' }), webhook('Fail', {})),
+  ).toBeUndefined();
+  expect(differenceOf(webhook('Ignore', {}), webhook('Fail', {}))).toContain('failurePolicy');
 });

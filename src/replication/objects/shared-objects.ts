@@ -5,6 +5,7 @@
  */
 import { arrayAt, at, textAt, textsAt } from '../../api/fields.ts';
 import { type KubeObject, refOf } from '../../api/object.ts';
+import { PARKED_ANNOTATION } from '../../api/ownership.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
 import { isSharedByConvention } from '../../domain/executions/ownership/scenario-objects.ts';
 import { kindOf } from '../../domain/objects/kinds.ts';
@@ -186,7 +187,11 @@ export const contentDifferences = (captured: KubeObject, existing: KubeObject): 
   differingFields(comparableContent(captured), comparableContent(existing));
 
 function differingText(captured: KubeObject, existing: KubeObject): string | undefined {
-  const fields = contentDifferences(captured, existing);
+  // A final capture has the webhooks that its fence made fail open.
+  const isParked = captured.metadata.annotations?.[PARKED_ANNOTATION] !== undefined;
+  const fields = contentDifferences(captured, existing).filter(
+    (field) => !(isParked && field.endsWith('.failurePolicy')),
+  );
   return fields.length === 0 ? undefined : firstFew(fields, MAX_LISTED_FIELDS);
 }
 
