@@ -22,7 +22,7 @@ import {
   dataVolume,
   ingress,
   job,
-  namespace,
+  namespaceObject,
   pod,
   pvc,
   quota,
@@ -109,7 +109,7 @@ export const kindReadiness: readonly KindReadiness[] = [
     rule: secret,
     description: 'It exists. A ServiceAccount token Secret must also have been populated with a token.',
   },
-  { kinds: ['Namespace'], rule: namespace, description: 'It is in phase `Active`.' },
+  { kinds: ['Namespace'], rule: namespaceObject, description: 'It is in phase `Active`.' },
   {
     kinds: ['ResourceQuota'],
     rule: quota,

@@ -160,7 +160,6 @@ test.each([
 });
 
 describe('selected nodes', () => {
-  const ZONE = 'topology.kubernetes.io/zone';
   const NAMES = ['a1', 'a2', 'b1'];
   const nodes = NAMES.map((name) => ({
     ...anObject('Node', name, {

@@ -90,9 +90,9 @@ const own = {
 };
 
 test('reports how far apart the PVCs of one unit were captured', () => {
-  const volumes = [volume('log', '2026-11-23T12:00:00.100Z'), volume('table', '2026-11-23T12:00:00.350Z')];
+  const taken = [volume('log', '2026-11-23T12:00:00.100Z'), volume('table', '2026-11-23T12:00:00.350Z')];
 
-  expect(snapshotSkewWarnings(volumes, own)).toEqual([
+  expect(snapshotSkewWarnings(taken, own)).toEqual([
     `the PVCs of ${DB} were captured 250 ms apart (log, table): data written across them may be inconsistent`,
   ]);
 });
@@ -116,9 +116,9 @@ test('a shared PVC counts for every unit that uses it', () => {
     { from: DB, to: shared, because: [] },
     { from: 'Deployment.apps/shop/web', to: shared, because: [] },
   ];
-  const volumes = [volume('log', '2026-11-23T12:00:01Z'), volume('table', '2026-11-23T12:00:00Z')];
+  const taken = [volume('log', '2026-11-23T12:00:01Z'), volume('table', '2026-11-23T12:00:00Z')];
 
-  expect(snapshotSkewWarnings(volumes, { units, edges })).toEqual([
+  expect(snapshotSkewWarnings(taken, { units, edges })).toEqual([
     expect.stringContaining(`${DB} were captured 1000 ms`),
   ]);
 });
@@ -127,9 +127,9 @@ test('the units that only depend on the owner of the PVCs do not repeat its warn
   const dependents = ['Service/shop/db-rw', 'PodDisruptionBudget.policy/shop/db'];
   const units = [...dependents.map((id) => ({ id, objects: [id] })), ...own.units];
   const edges = dependents.map((from) => ({ from, to: DB, because: [] }));
-  const volumes = [volume('log', '2026-11-23T12:00:01Z'), volume('table', '2026-11-23T12:00:00Z')];
+  const taken = [volume('log', '2026-11-23T12:00:01Z'), volume('table', '2026-11-23T12:00:00Z')];
 
-  expect(snapshotSkewWarnings(volumes, { units, edges })).toEqual([expect.stringContaining(DB)]);
+  expect(snapshotSkewWarnings(taken, { units, edges })).toEqual([expect.stringContaining(DB)]);
 });
 
 test.each([
@@ -141,7 +141,7 @@ test.each([
 ])('counts the warnings for %s', (_, change, count) => {
   const health = { isHealthy: true, cluster: 'a' };
   const first = { profile: 'mysql', pod: 'db-0', container: 'db', mounts: [], paths: [], health, order: 0 };
-  const volumes = [
+  const taken = [
     { ...volume('log', '2026-11-23T12:00:00Z'), databases: [first] },
     {
       ...volume('table', '2026-11-23T12:00:09Z'),
@@ -149,14 +149,14 @@ test.each([
     },
   ];
 
-  expect(snapshotSkewWarnings(volumes, own)).toHaveLength(count);
+  expect(snapshotSkewWarnings(taken, own)).toHaveLength(count);
 });
 
 test('the members of a StatefulSet with one PVC each are told apart from one writer with several', () => {
-  const volumes = [volume('data-db-0', '2026-11-23T12:00:01Z'), volume('data-db-1', '2026-11-23T12:00:00Z')];
-  const units = [{ id: DB, objects: [DB, ...volumes.map(({ claim }) => claim)] }];
+  const taken = [volume('data-db-0', '2026-11-23T12:00:01Z'), volume('data-db-1', '2026-11-23T12:00:00Z')];
+  const units = [{ id: DB, objects: [DB, ...taken.map(({ claim }) => claim)] }];
 
-  expect(snapshotSkewWarnings(volumes, { units, edges: [] })).toEqual([
+  expect(snapshotSkewWarnings(taken, { units, edges: [] })).toEqual([
     expect.stringContaining('replicas catch up'),
   ]);
 });

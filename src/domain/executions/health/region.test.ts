@@ -394,7 +394,7 @@ describe('for any observation', () => {
 });
 
 describe('outage detection', () => {
-  const rules: RegionRules = {
+  const detectionRules: RegionRules = {
     zones: { kind: 'count', count: 2 },
     minReadyPercent: 50,
     maxLatency: undefined,
@@ -408,7 +408,7 @@ describe('outage detection', () => {
       { kind: 'failed', latency: millis(1), reason: 'elsewhere', message },
       proof,
     );
-  const passing = (name: string) =>
+  const passingProbe = (name: string) =>
     recordProbeOutcome(name, undefined, { kind: 'passed', latency: millis(1) });
   const unasked = {
     kind: 'silent',
@@ -416,7 +416,7 @@ describe('outage detection', () => {
     indicatesOutage: false,
     unasked: true,
   } as const;
-  const refusing = { ...unasked, why: 'rejects the credentials', unasked: false } as const;
+  const rejecting = { ...unasked, why: 'rejects the credentials', unasked: false } as const;
 
   /** A healthy region with the given probes in each zone. */
   function region(
@@ -436,18 +436,18 @@ describe('outage detection', () => {
       ...more,
     };
   }
-  const watched = { a: [passing('shop-a')], b: [passing('shop-b')], c: [] };
+  const watched = { a: [passingProbe('shop-a')], b: [passingProbe('shop-b')], c: [] };
 
   test.each([
     ['with probes of enough zones', region(watched)],
-    ['with one probe for all of it', region({ a: [], b: [] }, { probes: [passing('shop')] })],
+    ['with one probe for all of it', region({ a: [], b: [] }, { probes: [passingProbe('shop')] })],
     ['whose probe passed once', region({ a: [redirected('shop', 'passed')] })],
     [
       'that rejects the credentials but would be unreachable in an outage',
-      region(watched, { controlPlane: refusing }),
+      region(watched, { controlPlane: rejecting }),
     ],
   ])('an outage of a region %s would be detected', (_, evidence) => {
-    expect(whyOutageUndetectable(evidence, rules)).toBeUndefined();
+    expect(whyOutageUndetectable(evidence, detectionRules)).toBeUndefined();
   });
 
   test.each([
@@ -463,7 +463,7 @@ describe('outage detection', () => {
     ],
     [
       'with probes of too few zones',
-      region({ a: [passing('shop-a')], b: [redirected('shop-b', 'changed')], c: [] }),
+      region({ a: [passingProbe('shop-a')], b: [redirected('shop-b', 'changed')], c: [] }),
       `an outage would fail only 1 of the 2 zones required: no working probe covers b, c; probe shop-b has not passed since it was changed (${message})`,
     ],
     [
@@ -477,6 +477,6 @@ describe('outage detection', () => {
       'no zones were ever discovered, so the region cannot be marked Failed',
     ],
   ])('an outage of a region %s would not be detected, and the reason is reported', (_, evidence, why) => {
-    expect(whyOutageUndetectable(evidence, rules)).toBe(why);
+    expect(whyOutageUndetectable(evidence, detectionRules)).toBe(why);
   });
 });

@@ -148,12 +148,12 @@ describe('alias', () => {
   const old = '192.0.2.1';
   const resolved = (...addresses: string[]): Resolution => ({ kind: 'resolved', addresses });
   const unresolved: Resolution = { kind: 'unresolved', message: 'the DNS resolver is unreachable' };
-  const desired = (found: Resolution) => ({ name: 'shop.eu-north.elb.test', found });
+  const desiredHost = (found: Resolution) => ({ name: 'shop.eu-north.elb.test', found });
   const left = (found: Resolution) => ({ name: 'shop.eu-west.elb.test', found });
 
   /** By default both sides are host names in the spec, and the record previously resolved to the old host. */
   const hosts = (changes: Partial<Hosts> = {}): Hosts => ({
-    desired: desired(resolved(first, second)),
+    desired: desiredHost(resolved(first, second)),
     left: left(resolved(old)),
     before: [old],
     isBalancer: false,
@@ -161,7 +161,7 @@ describe('alias', () => {
   });
   /** Both sides are Services, and by default the previous answer is unknown. */
   const balancers = (found: Resolution, before?: readonly string[]) =>
-    hosts({ desired: desired(found), left: undefined, before, isBalancer: true });
+    hosts({ desired: desiredHost(found), left: undefined, before, isBalancer: true });
 
   describe('addresses that are served for a host name', () => {
     test.each<[string, readonly string[], Hosts]>([

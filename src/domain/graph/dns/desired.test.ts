@@ -186,8 +186,8 @@ test.each([
   [[{ value: '192.0.2.1' }, HOST], ['192.0.2.1']],
   [[HOST], ['lb.example.com']],
   [[{ type: 'NamedAddress', value: 'reserved' }], []],
-])('a Gateway with the addresses %j has the targets %j', (addresses, targets) => {
-  expect(frontendAddresses(gateway(addresses))).toEqual(targets);
+])('a Gateway with the addresses %j has the targets %j', (addresses, expected) => {
+  expect(frontendAddresses(gateway(addresses))).toEqual(expected);
 });
 
 function requests(
@@ -196,9 +196,9 @@ function requests(
   check?: DnsRecord['check'],
   hostname = 'shop.example.com',
 ) {
-  const record = { hostname, ttl: 30, source: {}, recovery: {}, check };
-  const targets = addresses.flatMap((address) => parseTarget(address) ?? []);
-  return addressChecks(record, targets, frontend)
+  const checked = { hostname, ttl: 30, source: {}, recovery: {}, check };
+  const parsed = addresses.flatMap((address) => parseTarget(address) ?? []);
+  return addressChecks(checked, parsed, frontend)
     .flatMap((each) => each.requests)
     .map((request) => `${request.kind === 'tcp' ? request.port : request.url.href} ${request.host}`);
 }

@@ -135,8 +135,8 @@ test.each([
 });
 
 describe('record owner', () => {
-  const ours = 'service/dr/antipode-shop-test-1234';
-  const ownClaims = [{ record: 'a-shop.test', owner: 'dr', resource: ours }];
+  const ownResource = 'service/dr/antipode-shop-test-1234';
+  const ownClaims = [{ record: 'a-shop.test', owner: 'dr', resource: ownResource }];
 
   describe('a TXT record of external-dns', () => {
     test('gives the owner and the source object', () => {
@@ -168,15 +168,15 @@ describe('record owner', () => {
       ['a prefix with the type', { txtPrefix: '%{record_type}-owner-' }, 'shop.test', 'aaaa-owner-shop.test'],
       ['a suffix with the type', { txtSuffix: '-%{record_type}' }, 'shop.test', 'shop-a.test'],
       ['a wildcard replacement', { txtWildcardReplacement: 'any' }, '*.shop.test', 'a-any.shop.test'],
-    ])('is looked up where external-dns puts it with %s', (_what, naming, hostname, record) => {
-      expect(ownershipRecordNames(hostname, naming)).toContain(record);
+    ])('is looked up where external-dns puts it with %s', (_what, naming, host, record) => {
+      expect(ownershipRecordNames(host, naming)).toContain(record);
     });
   });
 
   describe('a record that does not resolve as published', () => {
     test('is explained by a different owner', () => {
       const claims = [{ record: 'a-shop.test', owner: 'region-a', resource: 'ingress/shop/web' }];
-      const why = explainUnswitchedRecord(claims, ours, 'addresses');
+      const why = explainUnswitchedRecord(claims, ownResource, 'addresses');
       expect(why).toContain(
         'belongs to external-dns owner "region-a" for ingress/shop/web (TXT a-shop.test)',
       );
@@ -184,23 +184,23 @@ describe('record owner', () => {
     });
 
     test('is explained by an external-dns that has not published yet', () => {
-      const why = explainUnswitchedRecord(ownClaims, ours, 'alias');
+      const why = explainUnswitchedRecord(ownClaims, ownResource, 'alias');
       expect(why).toContain('not published');
       expect(why).not.toContain('proxy');
     });
 
     test('is explained by a delay or a proxy if addresses are served, without claiming that it was switched', () => {
-      expect(explainUnswitchedRecord(ownClaims, ours, 'addresses')).toMatch(
+      expect(explainUnswitchedRecord(ownClaims, ownResource, 'addresses')).toMatch(
         /Either it has not published the change yet.*or it has and a proxy.*target cannot be determined/,
       );
     });
 
     test('is explained by a manually created record', () => {
-      expect(explainUnswitchedRecord([], ours, 'addresses')).toContain('created manually');
+      expect(explainUnswitchedRecord([], ownResource, 'addresses')).toContain('created manually');
     });
 
     test('is explained by external-dns not publishing it', () => {
-      expect(explainUnswitchedRecord([], ours, 'nothing')).toContain('--source=service');
+      expect(explainUnswitchedRecord([], ownResource, 'nothing')).toContain('--source=service');
     });
   });
 });

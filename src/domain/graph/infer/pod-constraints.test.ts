@@ -47,7 +47,7 @@ describe('affinity', () => {
   const beside = (app: string, term: object = {}) => ({
     affinity: { podAffinity: { [REQUIRED]: [{ labelSelector: { matchLabels: { app } }, ...term }] } },
   });
-  const web = (pod: Readonly<Record<string, unknown>>) => aWorkload('Deployment', 'shop/web', pod);
+  const webWith = (pod: Readonly<Record<string, unknown>>) => aWorkload('Deployment', 'shop/web', pod);
   const cache = aWorkload('StatefulSet', 'shop/cache');
   const elsewhere = aWorkload('StatefulSet', 'data/cache');
 
@@ -56,7 +56,7 @@ describe('affinity', () => {
 
   describe('a pod with required affinity', () => {
     test('likely needs the matching workloads in its namespace', () => {
-      expect(waitedFor(web(beside('cache')), cache, elsewhere)).toEqual([
+      expect(waitedFor(webWith(beside('cache')), cache, elsewhere)).toEqual([
         {
           from: 'Deployment.apps/shop/web',
           to: 'StatefulSet.apps/shop/cache',
@@ -73,22 +73,25 @@ describe('affinity', () => {
     ])('needs the workloads in the namespaces %s instead', (_, term) => {
       const namespace = anObject('Namespace', 'data', { metadata: { labels: { tier: 'data' } } });
 
-      const found = waitedFor(web(beside('cache', term)), cache, elsewhere, namespace);
+      const found = waitedFor(webWith(beside('cache', term)), cache, elsewhere, namespace);
 
       expect(found.map(({ to }) => to)).toEqual(['StatefulSet.apps/data/cache']);
     });
 
     test.each<[string, readonly KubeObject[]]>([
-      ['itself', [web(beside('web'))]],
+      ['itself', [webWith(beside('web'))]],
       [
         'a Job, whose pods are gone once it is complete',
-        [web(beside('load')), aWorkload('Job', 'shop/load')],
+        [webWith(beside('load')), aWorkload('Job', 'shop/load')],
       ],
-      ['anything when the term has no selector', [web(beside('cache', { labelSelector: undefined })), cache]],
+      [
+        'anything when the term has no selector',
+        [webWith(beside('cache', { labelSelector: undefined })), cache],
+      ],
       [
         'preferred affinity or anti-affinity',
         [
-          web({
+          webWith({
             affinity: {
               podAffinity: { preferredDuringSchedulingIgnoredDuringExecution: [{ podAffinityTerm: {} }] },
               podAntiAffinity: { [REQUIRED]: [{ labelSelector: { matchLabels: { app: 'cache' } } }] },
@@ -103,7 +106,7 @@ describe('affinity', () => {
 
     test('starts together with a workload whose affinity points back to it', () => {
       const result = buildGraph(
-        [web(beside('cache')), aWorkload('StatefulSet', 'shop/cache', beside('web'))],
+        [webWith(beside('cache')), aWorkload('StatefulSet', 'shop/cache', beside('web'))],
         [],
         true,
         [],

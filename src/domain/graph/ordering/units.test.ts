@@ -251,13 +251,13 @@ describe('objects that nothing refers to', () => {
 
   it('stay separate when a user orders them or a readiness rule matches them', () => {
     const objects = [secret('a'), secret('b'), secret('c'), secret('d'), secret('e')];
-    const compiled = compileReadiness([
+    const readiness = compileReadiness([
       { name: 'filled', match: "object.metadata.name == 'c'", ready: 'has(object.data.key)' },
     ]);
-    if (compiled.kind !== 'compiled') throw new Error('the rule is wrong');
+    if (readiness.kind !== 'compiled') throw new Error('the rule is wrong');
     const explicit = [{ before: 'Secret/shop/a', after: 'Secret/shop/b' }];
 
-    const result = buildGraph(objects, explicit, true, [], { needs: [], readiness: compiled.rules });
+    const result = buildGraph(objects, explicit, true, [], { needs: [], readiness: readiness.rules });
 
     const units = result.kind === 'graph' ? result.graph.units.map((unit) => unit.objects) : [];
     expect(units.toSorted(([a = ''], [b = '']) => a.localeCompare(b))).toEqual([

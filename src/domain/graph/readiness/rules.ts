@@ -80,7 +80,7 @@ export const ingress: ReadinessRule = (object, context) => {
   return missingSignal === undefined ? ready : progressing(missingSignal);
 };
 
-export const namespace: ReadinessRule = (object) =>
+export const namespaceObject: ReadinessRule = (object) =>
   textAt(object, 'status', 'phase') === 'Active' ? ready : progressing('not active yet');
 
 /** A pod that mounts a token Secret before it is populated starts without a token. */

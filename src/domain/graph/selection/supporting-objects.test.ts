@@ -321,11 +321,11 @@ describe('bindings that serve', () => {
 
 describe('inclusions', () => {
   const keyOf = (object: KubeObject) => objectKey(object);
-  const web = aWorkload('Deployment', 'shop/web', {
+  const site = aWorkload('Deployment', 'shop/web', {
     serviceAccountName: 'web',
     containers: [{ env: [{ name: 'DB_HOST', value: 'db' }] }],
   });
-  const account = anObject('ServiceAccount', 'shop/web', { imagePullSecrets: [{ name: 'registry' }] });
+  const siteAccount = anObject('ServiceAccount', 'shop/web', { imagePullSecrets: [{ name: 'registry' }] });
   const registry = anObject('Secret', 'shop/registry');
   const db = anObject('Service', 'shop/db', { spec: { selector: { app: 'db' } } });
   const database = aWorkload('StatefulSet', 'shop/db');
@@ -339,7 +339,9 @@ describe('inclusions', () => {
   const guarded = (kind: string, ...services: string[]) =>
     anObject(kind, 'guard', {
       apiVersion: 'admissionregistration.k8s.io/v1',
-      webhooks: services.map((name) => ({ clientConfig: { service: { namespace: 'shop', name } } })),
+      webhooks: services.map((service) => ({
+        clientConfig: { service: { namespace: 'shop', name: service } },
+      })),
     });
 
   describe('inclusions', () => {
@@ -352,9 +354,9 @@ describe('inclusions', () => {
         roleRef: { kind: 'ClusterRole', name: 'all' },
         subjects: [{ kind: 'ServiceAccount', namespace: 'shop', name: 'web' }],
       });
-      const objects = [web, account, registry, db, database, role, part, binding];
+      const objects = [site, siteAccount, registry, db, database, role, part, binding];
 
-      const reasons = inclusions(objects, new Set([keyOf(web)]), { infer: true });
+      const reasons = inclusions(objects, new Set([keyOf(site)]), { infer: true });
 
       const descriptions = [...reasons].map(([key, reason]) =>
         reason.kind === 'selected'
@@ -383,11 +385,11 @@ describe('inclusions', () => {
     });
 
     it('has no entry for an unreachable object', () => {
-      const reasons = inclusions([web, anObject('Secret', 'other/idle')], new Set([keyOf(web)]), {
+      const reasons = inclusions([site, anObject('Secret', 'other/idle')], new Set([keyOf(site)]), {
         infer: true,
       });
 
-      expect([...reasons.keys()]).toEqual([keyOf(web)]);
+      expect([...reasons.keys()]).toEqual([keyOf(site)]);
     });
   });
 
@@ -433,7 +435,7 @@ describe('inclusions', () => {
         candidate: database,
         rule: 'answers-service',
       },
-      { what: 'another workload', known: [db], candidate: web, rule: undefined },
+      { what: 'another workload', known: [db], candidate: site, rule: undefined },
       {
         what: 'a manually created slice for a known Service',
         known: [anObject('Service', 'shop/ext', { spec: {} })],
@@ -443,7 +445,7 @@ describe('inclusions', () => {
         rule: 'service-endpoints',
       },
       { what: 'the Service of a known workload', known: [database], candidate: db, rule: 'service-selector' },
-      { what: 'the Service of another workload', known: [web], candidate: db, rule: undefined },
+      { what: 'the Service of another workload', known: [site], candidate: db, rule: undefined },
       {
         what: 'a Service without a selector',
         known: [database],
@@ -452,13 +454,13 @@ describe('inclusions', () => {
       },
       {
         what: 'a policy for every pod of the namespace',
-        known: [web],
+        known: [site],
         candidate: anObject('NetworkPolicy', 'shop/deny', { spec: { podSelector: {} } }),
         rule: 'network-policy',
       },
       {
         what: 'a policy for other pods',
-        known: [web],
+        known: [site],
         candidate: anObject('NetworkPolicy', 'shop/db', {
           spec: { podSelector: { matchLabels: { app: 'db' } } },
         }),
@@ -466,7 +468,7 @@ describe('inclusions', () => {
       },
       {
         what: 'a policy of another namespace',
-        known: [web],
+        known: [site],
         candidate: anObject('NetworkPolicy', 'pay/deny', { spec: { podSelector: {} } }),
         rule: undefined,
       },
@@ -481,7 +483,7 @@ describe('inclusions', () => {
       },
       {
         what: 'a KEDA ScaledObject',
-        known: [web],
+        known: [site],
         candidate: anObject('ScaledObject', 'shop/web', {
           apiVersion: 'keda.sh/v1alpha1',
           spec: { scaleTargetRef: { name: 'web' } },

@@ -345,7 +345,7 @@ export type PointManifest = z.infer<typeof pointManifest>;
 /** The objects of a recovery point by key, with the fields of its manifest that a decision needs. */
 export interface PointView<Field extends keyof PointManifest> {
   readonly manifest: Pick<PointManifest, Field>;
-  object(key: string): KubeObject | undefined;
+  readonly object: (key: string) => KubeObject | undefined;
 }
 
 /**

@@ -353,7 +353,7 @@ function summarizePlan(
     scenarios.filter(is).flatMap(({ namespaces }) => namespaces);
   const rest = new Set([...namespacesOf(() => true), ...unprotected.map(({ name }) => name)]);
   const total = counted(rest.size, 'namespace');
-  const [moves, returns] = rest.size === 1 ? ['moves', 'returns'] : ['move', 'return'];
+  const [moveVerb, returnVerb] = rest.size === 1 ? ['moves', 'returns'] : ['move', 'return'];
   const count = (is: (scenario: PlannedScenario) => boolean): number =>
     new Set(namespacesOf(is).filter((name) => rest.has(name))).size;
   const remove = (outcome: Prediction['outcome']): number =>
@@ -371,7 +371,7 @@ function summarizePlan(
   // A test is itself the check, and a planned move runs the checks before it stops anything.
   if (kind !== 'Failover')
     return [
-      `${rest.size} of ${total} ${kind === 'Test' ? 'can be tested' : moves}${time && ` in ${time}`}`,
+      `${rest.size} of ${total} ${kind === 'Test' ? 'can be tested' : moveVerb}${time && ` in ${time}`}`,
       caveats(),
     ]
       .filter(Boolean)
@@ -384,5 +384,5 @@ function summarizePlan(
   });
   const expected = count(({ outcome }) => outcome === 'Expected');
   const details = [listed({ tested: rest.size - expected, expected }), caveats()].filter(Boolean).join('; ');
-  return `If ${group.region} fails over now, ${rest.size} of ${total} ${returns}${details && ` (${details})`}${others && `; ${others}`}${time && `. It takes ${time}`}`;
+  return `If ${group.region} fails over now, ${rest.size} of ${total} ${returnVerb}${details && ` (${details})`}${others && `; ${others}`}${time && `. It takes ${time}`}`;
 }
