@@ -25,7 +25,7 @@ export const labelValue = textMatching(
   "must be the value of a label: letters, digits, '-', '_' and '.', starting and ending with a letter or digit, e.g. eu-west-1a",
   { max: 63 },
 );
-/** `0s`, `30s`, `5m`, `1h30m`; parsed by domain/time.ts. */
+/** `0s`, `30s`, `5m`, `1h30m`; parsed by domain/base/time.ts. */
 export const duration = durationText();
 /** RFC 3339, written by Antipode. */
 export const timestamp = textUpTo(40).meta({ format: 'date-time' });

@@ -63,7 +63,7 @@ const DURATION_REMEDY =
   'must be a duration in whole numbers, largest unit first, such as 500ms, 30s, 5m, 1h30m or 7d';
 
 /**
- * A length of time as `30s`, `5m`, `1h30m`, `7d`; parsed by domain/time.ts.
+ * A length of time as `30s`, `5m`, `1h30m`, `7d`; parsed by domain/base/time.ts.
  * @param shortest refuses anything shorter; given in the same notation
  * @param longest refuses anything longer
  */

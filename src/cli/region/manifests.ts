@@ -1,4 +1,4 @@
-/** Reads a region's cluster, and builds the objects that connect the operator to it. */
+/** Reads the registered regions and a region's cluster, and builds the objects that connect the operator to it. */
 
 import { dump } from 'js-yaml';
 import { type Fields, textAt } from '../../api/fields.ts';

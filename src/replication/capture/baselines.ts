@@ -1,6 +1,7 @@
 /**
- * Tracks the readiness baselines of a scenario's objects from one capture to the next (see domain/data/readiness-baseline),
- * and decides when unchanged objects must be evaluated again.
+ * Tracks the readiness baselines of a scenario's objects from one capture to the next (see
+ * domain/data/readiness-baseline), and decides when unchanged objects must be evaluated again. A move saves the
+ * baselines in the store before it fences its source.
  */
 
 import { z } from 'zod';

@@ -1,7 +1,7 @@
 /**
  * Publishes a recovery point atomically. The write order is essential: ownership marker, archive, and finally the
- * manifest. A point is published once its manifest exists. An earlier crash
- * leaves an unlisted point with a marker, which {@link collectHalfWritten} removes.
+ * manifest. A point is published once its manifest exists. An earlier crash leaves an unlisted point with a marker,
+ * which {@link collectHalfWritten} removes. The store's write access and encryption are checked here too.
  */
 
 import { createHash } from 'node:crypto';

@@ -93,8 +93,8 @@ async function adoptEarlier(
 }
 
 /**
- * Writes the identity that an operator keeps in the status of a restored resource. See domain/status-identity.ts.
- * Also resumes the operator. Idempotent.
+ * Writes the identity that an operator keeps in the status of a restored resource, and resumes the operator.
+ * See domain/data/operators/status-identity.ts. Idempotent.
  * @throws KubeError, and leaves the resource paused, if an identity that the operator requires cannot be written
  */
 async function restoreIdentity(

@@ -1,6 +1,6 @@
 /**
  * Checks that Velero is installed in a cluster and that its BackupStorageLocation matches the scenario's store. The
- * other region would never see a backup that was written elsewhere. All of the engine reports problems as these do.
+ * other region would never see a backup that was written elsewhere. The whole engine throws this file's VeleroProblem.
  */
 import { textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';

@@ -1,4 +1,4 @@
-/** The kinds that volume replication uses, the labels and names of the objects it creates, and facts about PVCs. */
+/** The kinds that volume replication uses, whether it may create them, their labels and names, and facts about PVCs. */
 import { textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import {

@@ -122,7 +122,7 @@ export const unlessCode = <T, F>(request: Promise<T>, code: KubeErrorCode, fallb
 export const unlessForbidden = <T, F>(request: Promise<T>, fallback: F): Promise<T | F> =>
   unlessCode(request, 'Forbidden', fallback);
 
-/** The maximum number of concurrent requests. */
+/** The maximum number of concurrent requests. It is below one client's concurrency share on a small API server. */
 export const MAX_PARALLEL_REQUESTS = 8;
 
 /** Lists all objects in these namespaces, regardless of their owner. @throws KubeError */
@@ -147,10 +147,7 @@ export const removeExactly = (
 ): Promise<boolean> =>
   cluster.remove(type, metadata, signal, metadata.uid === undefined ? {} : { uid: metadata.uid });
 
-/**
- * An idempotent create.
- * Creates the object and ignores AlreadyExists. @throws KubeError
- */
+/** Creates the object and ignores AlreadyExists. @throws KubeError */
 export async function createIfAbsent(
   object: KubeObject,
   cluster: Cluster,

@@ -55,8 +55,8 @@ export const snapshotWaitOf = (volumes: readonly Pick<VolumeStatus, 'snapshotMil
   millis(Math.max(0, ...volumes.map(({ snapshotMillis = 0 }) => snapshotMillis)));
 
 /**
- * A VolumeGroupSnapshot selects PVCs by label, and Antipode
- * does not label the user's PVCs, so a group is possible only if existing labels select exactly these PVCs.
+ * A VolumeGroupSnapshot selects PVCs by label, and Antipode does not label the user's PVCs, so a group is possible
+ * only if existing labels select exactly these PVCs.
  * Returns the labels that all `members` share, if they select no other PVC. Returns undefined otherwise, and for a
  * single PVC, which needs no group.
  * @param others all other PVCs in the namespace

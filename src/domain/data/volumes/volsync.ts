@@ -122,7 +122,8 @@ export function buildReplicationDestination(input: ReplicationDestinationInput):
         textAt(claim, 'status', 'capacity', 'storage') ?? textAt(spec, 'resources', 'requests', 'storage'),
       accessModes: arrayAt(spec, 'accessModes'),
       ...(storageClassName === undefined ? {} : { storageClassName }),
-      ...(textAt(spec, 'volumeMode') === 'Block' ? { volumeMode: 'Block' } : {}), // The source is in another cluster.
+      ...(textAt(spec, 'volumeMode') === 'Block' ? { volumeMode: 'Block' } : {}),
+      // The source is in another cluster.
       serviceType: service.serviceType ?? 'LoadBalancer',
       ...(service.serviceAnnotations && { serviceAnnotations: service.serviceAnnotations }),
     },

@@ -1,4 +1,4 @@
-/** Decides how long a DR test's checks may take, and whether its namespaces outlive it. Pure. Pure. */
+/** Decides how long a DR test's checks may take, and whether its namespaces outlive it. Pure. */
 import type { DRExecutionSpec, StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import type { CheckSpec } from '../../../api/v1alpha1/dr-scenario-verification.ts';
 import { firstFew } from '../../base/first-few.ts';

@@ -2,7 +2,8 @@
  * Decides whether a failed source region starts an automatic failover and, if not, which safety rule blocks it. These
  * are the admission rules of every execution; checking them before creating one lets the failover start as soon as
  * they pass. One outage starts one execution, because its name is derived from the time of the verdict. If it fails,
- * it is resumed only after the recovery region has changed its state. The execution itself waits for anything that blocks it later (see execution/admission/admit.ts).
+ * it is resumed only after the recovery region has changed its state. The execution itself waits for anything
+ * that blocks it later (see admission/admit.ts).
  */
 
 import type { DRExecutionSpec, DRExecutionStatus } from '../../../api/v1alpha1/dr-execution.ts';

@@ -92,7 +92,7 @@ function watchedCrds(role: KubeObject, { lookup }: Inventory): readonly FoundRef
     );
 }
 
-/** Edges of this rule are the first to be dropped when they lie on a cycle. See certain-order.ts. */
+/** Edges of this rule are the first to be dropped when they lie on a cycle. See ordering/cycles.ts. */
 export const CRDS_FIRST_RULE = 'crds-first';
 
 /**

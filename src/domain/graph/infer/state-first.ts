@@ -15,7 +15,7 @@ import { isOfUnknownOperator } from '../operators.ts';
 import type { ObjectEdge } from '../types.ts';
 import { needsOf } from '../workload-needs.ts';
 
-// Operators often leave owner references off the
+// Finds the custom resources whose operators may manage an object. Operators often leave owner references off the
 // objects that must outlive their resource, so labels, annotations and names count too. A false match only delays a
 // resource until the object is restored, whereas a missed one starts a database on an empty volume.
 

@@ -18,7 +18,7 @@ export const STATUS_IDENTITIES: ReadonlyMap<string, StatusIdentity> = new Map([
   // The node IDs are part of the PVC names, and Strimzi expects roles in any status of a pool. It also takes the
   // cluster ID from here if its own report of the pause has overwritten the Kafka's status.
   [KAFKA_NODE_POOL, { fields: ['clusterId', 'nodeIds', 'roles'] }],
-  // Its primary changes in normal operation, so it comes from the PVCs. See cloudnative-pg/cold-start.ts.
+  // Its primary changes in normal operation, so it comes from the PVCs. See cloudnative-pg/restarts.ts.
   [
     'Cluster.postgresql.cnpg.io',
     { fields: [], pausedBy: { key: 'cnpg.io/reconciliationLoop', value: 'disabled' } },

@@ -9,7 +9,7 @@ import { isCustomResource, kindOf } from '../../objects/kinds.ts';
 import { readCondition } from '../../objects/status.ts';
 import { describeCondition, isCurrentlyTrue, isStale, NOT_OBSERVED_MESSAGE } from './verdict.ts';
 
-// Signals are the conditions, states, flags and counters that show whether it works.
+// Signals are the conditions, states, flags and counters that show whether an object works.
 // They are recognised by their words, not by the object's kind. Recovery points store their names, so never change those.
 
 interface Signal {

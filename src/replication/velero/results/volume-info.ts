@@ -1,4 +1,4 @@
-/** Determines from `<backup>-volumeinfo.json.gz` how a backup stores the data of each PVC. Pure. */
+/** Reads Velero's results for PVCs: how a backup stores their data, and how their data transfers ended. Pure. */
 import { at, numberAt, textAt } from '../../../api/fields.ts';
 import { refKey } from '../../../api/object.ts';
 import type { PointVolume } from '../../../domain/objects/point-format/point.ts';

@@ -1,4 +1,7 @@
-/** Waiting movers in the source region. Each has read-only aliases of some volumes, beside the Pods that use them. */
+/**
+ * Waiting movers in the source region. Each has read-only aliases of some volumes, beside the Pods that use them. A
+ * planned move has them read ahead while the application still runs.
+ */
 import { arrayAt, numberAt, textAt } from '../../../../api/fields.ts';
 import { type KubeObject, objectKey, parseRefKey } from '../../../../api/object.ts';
 import type { VolumesSpec } from '../../../../api/v1alpha1/dr-scenario-volumes.ts';

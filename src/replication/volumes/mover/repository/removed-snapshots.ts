@@ -1,8 +1,7 @@
 /**
- * Tracks what a repair has healed, and makes it reversible.
- * It runs before the new point is judged, and removes the snapshots that it cannot heal,
- * although their packs may only be missing for a while. Their files are kept in a folder that restic ignores, and the
- * next repair tries them again. Every function throws StoreError.
+ * Has a copy repair its damaged repository, reversibly. A repair runs before the new point is judged, and removes the
+ * snapshots that it cannot heal, although their packs may only be missing for a while. Their files are kept in a
+ * folder that restic ignores, and the next repair tries them again. Every function throws StoreError.
  */
 import { type Instant, minutes } from '../../../../domain/base/time.ts';
 import { REPOSITORIES, snapshotKey } from '../../../../domain/data/mover/repository.ts';

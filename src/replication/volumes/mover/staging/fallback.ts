@@ -1,4 +1,6 @@
 /**
+ * Fills a volume for an execution, and reserves it for the application's PVC.
+ *
  * If a PVC's copy turns out to be damaged during a failover, its volume is filled from the newest earlier copy
  * instead. The choice is kept on the staging PVC, so it survives a restart.
  *

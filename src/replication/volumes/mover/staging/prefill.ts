@@ -1,4 +1,4 @@
-/** Keeps the staging volumes of a scenario at its newest recovery point, between captures. */
+/** Keeps the staging volumes of a scenario at its newest recovery point: between captures, and in a planned move. */
 import type { KubeObject } from '../../../../api/object.ts';
 import {
   between,
