@@ -11,6 +11,7 @@ import type { RestoreOptions } from '../apply-outcome.ts';
 import type { OpenPoint } from '../engine.ts';
 import { deleteForRecreate } from './recreate.ts';
 import { sessions } from './sessions.ts';
+import { takeOver } from './write.ts';
 
 const signal = new AbortController().signal;
 const shop = { namespace: 'dr', name: 'shop', uid: 'u' };
@@ -137,4 +138,42 @@ describe('an owned object that differs in immutable fields', () => {
       expect(removed).toEqual([]);
     },
   );
+});
+
+test('a deleted custom resource is recreated even if the CRD in the target drops one of its fields', async () => {
+  const metadata = { namespace: 'shop', name: 'jobs' };
+  const captured = { apiVersion: 'example.com/v1', kind: 'Queue', metadata, spec: { mode: 'new', extra: 1 } };
+  const existing = { ...captured, metadata: { ...metadata, uid: 'u1' }, spec: { mode: 'old' } };
+  const immutable = new KubeError('Invalid', 'immutable', {
+    cluster: 'eu-north',
+    unchangeable: ['spec.mode'],
+  });
+  let live: KubeObject | undefined = existing;
+  const cluster = partialCluster('eu-north', {
+    get: async ({ kind }) => (kind === 'Queue' ? live : anObject(kind, 'queues.example.com')),
+    mergePatch: () => Promise.reject(immutable),
+    remove: async () => {
+      live = undefined;
+      return true;
+    },
+    create: async (object, _signal, options) => {
+      if (live !== undefined) throw taken;
+      const pruned = { ...object, spec: { mode: 'new' } };
+      if (options?.dryRun !== true) live = pruned;
+      return pruned;
+    },
+  });
+  const session = sessions({ tick: () => tick(0) })(point, cluster);
+  const replay = {
+    ...session,
+    point,
+    scenario: shop,
+    options: { conflicts: 'Recreate' },
+    log: silent,
+  } as const;
+  const type = { ...typeOf('Queue'), group: 'example.com' };
+  const desired = { key: 'Queue.example.com/shop/jobs', captured, type, capturedAs: captured.apiVersion };
+
+  expect(await takeOver(replay, desired, existing, signal)).toMatchObject({ kind: 'applied' });
+  expect(live).toMatchObject({ spec: { mode: 'new' } });
 });

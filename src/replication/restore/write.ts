@@ -55,7 +55,9 @@ export async function create(
   desired: DesiredObject,
   signal: AbortSignal,
 ): Promise<ApplyOutcome> {
-  const pruned = await checkPrunedFields(replay.target, desired, signal);
+  // Refusing the replacement of an object that was just deleted would leave the target without either.
+  const isReplacement = replay.recreating.has(desired.key);
+  const pruned = isReplacement ? undefined : await checkPrunedFields(replay.target, desired, signal);
   if (pruned !== undefined) return pruned;
   const plan = await prepared(replay, desired, undefined, signal);
   const missing = await plan.provide?.(signal);
