@@ -163,7 +163,7 @@ describe('an unusable shared object is reported with a cause and a remedy', () =
 });
 
 test('a webhook that a fence made fail open does not differ from its original', () => {
-  const webhook = (failurePolicy: string, annotations: Record<string, string>) => ({
+  const guard = (failurePolicy: string, annotations: Record<string, string>) => ({
     apiVersion: 'admissionregistration.k8s.io/v1',
     kind: 'ValidatingWebhookConfiguration',
     metadata: { name: 'issuer', annotations },
@@ -171,7 +171,7 @@ test('a webhook that a fence made fail open does not differ from its original', 
   });
 
   expect(
-    differenceOf(webhook('Ignore', { 'antipode.dev/parked': 'check' }), webhook('Fail', {})),
+    differenceOf(guard('Ignore', { 'antipode.dev/parked': 'check' }), guard('Fail', {})),
   ).toBeUndefined();
-  expect(differenceOf(webhook('Ignore', {}), webhook('Fail', {}))).toContain('failurePolicy');
+  expect(differenceOf(guard('Ignore', {}), guard('Fail', {}))).toContain('failurePolicy');
 });
