@@ -246,6 +246,7 @@ async function runObserver(options: Options, running: ObserverParts, onSynced: (
     observer: metrics,
     observerName: objective.name,
     observerLinks: undefined,
+    watched: { scenarios: () => [] },
     lifetime: signal,
   });
   await runController({ ...loop, queue, workers: 16, reconcile, log }, signal);

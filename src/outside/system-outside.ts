@@ -24,7 +24,7 @@ export function systemOutside(clock: Clock, random: Random, environment: NodeJS.
   const region = environment['AWS_REGION'];
   return {
     openPool: createConnectionPool,
-    issueToken: tokenIssuer({ clock, proxyFor, aws: region ? { region } : {} }),
+    issueToken: tokenIssuer({ clock, proxyFor, aws: region ? { region } : {}, azure: {} }),
     openStore: storeOpener({ clock, random, proxyFor, threads }),
     openBucket: (location, secrets) => s3Bucket(location, { clock, random, proxyFor, secrets }),
     awsCredentials,

@@ -37,7 +37,7 @@ export function nativeStore({ endpoint, region, accessKeyId, secretAccessKey }: 
     secretAccessKey: encoded(secretAccessKey),
   });
   const place = { bucket: NATIVE_BUCKET, region, endpoint, forcePathStyle: true, credentialsSecret: 's3' };
-  return s3Store(place, { secrets, clock: systemClock, random: Math.random });
+  return s3Store(place, { secrets, clock: systemClock, random: Math.random, proxyFor: () => undefined });
 }
 
 export function scenarioOf(namespace: string): DRScenarioSpec {

@@ -12,7 +12,8 @@ export const NO_REPLICATOR_SERVICES: ReplicatorServices = {
   objectiveUid: undefined,
   random: () => 0,
   network: systemNetwork(systemClock),
-  openBucket: (location, secrets) => s3Bucket(location, { secrets, clock: systemClock, random: () => 0 }),
+  openBucket: (location, secrets) =>
+    s3Bucket(location, { secrets, clock: systemClock, random: () => 0, proxyFor: () => undefined }),
 };
 
 export const specWith = (replicators: readonly object[], replication: object = {}): DRScenarioSpec =>

@@ -14,7 +14,7 @@ import { PointDamagedError } from '../../replication/engine.ts';
 import type { ScenarioName } from '../../replication/scenario.ts';
 import type { SecretReader } from '../../system/store/secrets.ts';
 import { type Store, StoreError } from '../../system/store/store.ts';
-import { createStores } from '../../system/store/stores.ts';
+import { createNoKey, createStores } from '../../system/store/stores.ts';
 import type { CliContext } from '../context.ts';
 import { readKeyFile } from '../input/key-file.ts';
 import { type Outcome, problem } from '../output/outcome.ts';
@@ -103,7 +103,7 @@ const storeAt = (
 ): Store =>
   createStores(
     { directory: '/' },
-    { openStore: outside.openStore, secrets, keyring: async () => keyring },
+    { openStore: outside.openStore, secrets, keyring: async () => keyring, createKey: createNoKey },
   ).at(spec);
 
 async function openStore(options: StoreOptions, cli: CliContext): Promise<OpenStore | string> {

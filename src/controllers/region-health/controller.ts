@@ -41,8 +41,8 @@ export interface RegionHealthDeps
   readonly operator?: RegionHealthStatus['operator'];
   /** Undefined when running as an observer, which shares its view of every region and ignores `spec.quorum`. */
   readonly observerLinks: ObserverLinks | undefined;
-  /** Absent when running as an observer, which knows no scenarios. */
-  readonly watched?: Pick<Watched, 'scenarios'>;
+  /** An observer knows no scenarios. */
+  readonly watched: Pick<Watched, 'scenarios'>;
 }
 
 /** In-memory state by RegionHealth name. */
@@ -140,7 +140,7 @@ async function observe(
     checkRegion(subject, access, watch, deps, signal),
     deps.observerLinks?.read(name, spec.quorum?.observers ?? [], rules.controlPlaneTimeout, signal),
   ]);
-  const tenancy = tenancyOf(name, deps.watched?.scenarios() ?? []);
+  const tenancy = tenancyOf(name, deps.watched.scenarios());
   const fencedProbes = subject.probes.flatMap((probe) =>
     isAnsweredByFenced(probe.scenario, tenancy) ? [probe.name] : [],
   );

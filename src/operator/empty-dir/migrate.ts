@@ -34,7 +34,7 @@ import { PODS } from '../../system/kube/resource-types.ts';
 import { describeError, type Log } from '../../system/runtime/log.ts';
 import { pollUntil } from '../../system/runtime/poll.ts';
 import { type Store, StoreError } from '../../system/store/store.ts';
-import { createStores, type Stores } from '../../system/store/stores.ts';
+import { createNoKey, createStores, type Stores } from '../../system/store/stores.ts';
 import type { Ambient } from '../operator.ts';
 import type { Options } from '../options.ts';
 import { type Copy, copyEverything, copyVerifiedPoints, pointsAmong } from './copy-files.ts';
@@ -213,7 +213,8 @@ export async function runMigration(
       if (obstacle !== undefined) throw new StoreError('StoreMisconfigured', obstacle);
       return (await keyring(signal))?.keys[0];
     });
-  const stores = createStores(installed, { secrets: secretReader(objective, namespace), keyring, openStore });
+  const secrets = secretReader(objective, namespace);
+  const stores = createStores(installed, { secrets, keyring, openStore, createKey: createNoKey });
   const lock = leaseLock(objective, { namespace, name: leaseNameOf(sharding.own) });
   const pod = { namespace, identity, labelSelector, lock, leaseDuration: lease.leaseDuration };
   try {

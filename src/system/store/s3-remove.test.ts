@@ -36,7 +36,7 @@ function testStore() {
     forcePathStyle: true,
   };
   const spec = { ...where, credentialsSecret: 'dr-bucket' };
-  return s3Store(spec, { secrets: async () => keys, clock, random: Math.random });
+  return s3Store(spec, { secrets: async () => keys, clock, random: Math.random, proxyFor: () => undefined });
 }
 
 test('removing a missing key succeeds even if the server returns NoSuchKey', async () => {

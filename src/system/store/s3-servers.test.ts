@@ -46,7 +46,7 @@ function testStore() {
     forcePathStyle: true,
   };
   const spec = { ...where, credentialsSecret: 'dr-bucket' };
-  return s3Store(spec, { secrets: async () => keys, clock, random: Math.random });
+  return s3Store(spec, { secrets: async () => keys, clock, random: Math.random, proxyFor: () => undefined });
 }
 
 const refuse = (response: ServerResponse, status: number, code: string): unknown =>

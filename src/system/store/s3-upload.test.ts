@@ -61,7 +61,12 @@ function testStore(): Store {
     forcePathStyle: true,
     credentialsSecret: 'dr-bucket',
   };
-  return s3Store(spec, { secrets: async () => secret, clock, random: Math.random });
+  return s3Store(spec, {
+    secrets: async () => secret,
+    clock,
+    random: Math.random,
+    proxyFor: () => undefined,
+  });
 }
 
 test('an upload that is cancelled halfway leaves none of its parts', async () => {

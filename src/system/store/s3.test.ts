@@ -36,7 +36,7 @@ function setting(first: Fields | undefined) {
     if (state.broken) throw new Error('the API server is gone');
     return state.data;
   };
-  return { clock, state, access: s3Access(spec, secrets, clock) };
+  return { clock, state, access: s3Access(spec, secrets, clock, () => undefined) };
 }
 
 test('a client uses the configured region and credentials, and no checksums that old servers keep as data', async () => {

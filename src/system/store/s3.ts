@@ -57,7 +57,7 @@ export function s3Access(
   spec: S3StoreSpec,
   secrets: SecretReader,
   clock: Pick<Clock, 'tick'>,
-  proxyFor?: ProxyFor,
+  proxyFor: ProxyFor,
 ): S3Access {
   const connect = async (settings: S3Settings): Promise<S3> => {
     const library = await import('@aws-sdk/client-s3');
@@ -101,7 +101,7 @@ const quiet = (): void => undefined;
 function configOf(
   { region, endpoint, forcePathStyle }: S3StoreSpec,
   settings: S3Settings | undefined,
-  proxyFor: ProxyFor | undefined,
+  proxyFor: ProxyFor,
 ): S3ClientConfig {
   const agent = { keepAlive: true, maxSockets: MAX_SOCKETS };
   const ca = settings?.authority === undefined ? {} : { ca: settings.authority };
@@ -141,7 +141,7 @@ export interface S3Deps {
   readonly clock: Clock;
   readonly random: Random;
   /** For S3 only. The Azure and Google SDKs read HTTPS_PROXY themselves. */
-  readonly proxyFor?: ProxyFor | undefined;
+  readonly proxyFor: ProxyFor;
 }
 
 /** The status for a range that starts at or after the end of the object. */

@@ -56,7 +56,7 @@ export interface Store {
   remove(key: string, signal: AbortSignal): Promise<void>;
   /** The recovery key for what is stored here. The store itself neither encrypts nor decrypts. Default: no key. */
   readonly keyring?: KeyringReader;
-  /** Creates a missing recovery key. Absent outside the operator. @returns why there is none, and the fix */
+  /** Creates a missing recovery key, but only in the operator. @returns why there is none, and the fix */
   readonly ensureKey?: (signal: AbortSignal) => Promise<string | undefined>;
   /** Whether the upgrade from 0.5.0 has copied the points at another location to this store. */
   readonly succeeds?: (location: string) => boolean;

@@ -1,12 +1,13 @@
 import { expect, test } from 'vitest';
 import { manualClock } from '../../../test/support/manual-clock.ts';
 import { drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
-import { createStores, type StoresDeps, storeSpecKey } from './stores.ts';
+import { createNoKey, createStores, type StoresDeps, storeSpecKey } from './stores.ts';
 import { storeOpener } from './system-stores.ts';
 
 const deps: StoresDeps = {
   keyring: async () => undefined,
-  openStore: storeOpener({ clock: manualClock(), random: () => 0, threads: 4 }),
+  openStore: storeOpener({ clock: manualClock(), random: () => 0, threads: 4, proxyFor: () => undefined }),
+  createKey: createNoKey,
   secrets: () => Promise.reject(new Error('no Secret is read before a bucket is used')),
 };
 const stores = createStores({ directory: '/var/lib/antipode' }, deps);

@@ -32,8 +32,11 @@ export interface StoresDeps {
   readonly secrets: SecretReader;
   readonly keyring: KeyringReader;
   /** Creates a missing key, unless points in these stores need another. @returns why there is none */
-  readonly createKey?: (stores: readonly Store[], signal: AbortSignal) => Promise<string | undefined>;
+  readonly createKey: (stores: readonly Store[], signal: AbortSignal) => Promise<string | undefined>;
 }
+
+/** For programs other than the operator, which use only the keys that they were given. */
+export const createNoKey: StoresDeps['createKey'] = async () => undefined;
 
 export function createStores(
   installed: InstalledStores,
@@ -44,13 +47,11 @@ export function createStores(
   const succeeds = (place: StoreSpec) => (location: string) =>
     location.startsWith('file://') &&
     storeSpecKey(locate({ filesystem: { path: location.slice('file://'.length) } })) === storeSpecKey(place);
-  const keyCreator = (place: StoreSpec): Pick<Store, 'ensureKey'> =>
-    createKey === undefined
-      ? {}
-      : { ensureKey: (signal) => createKey([place, defaultStore(installed) ?? place].map(at), signal) };
+  const keyCreator = (place: StoreSpec) => (signal: AbortSignal) =>
+    createKey([place, defaultStore(installed) ?? place].map(at), signal);
   const open = (place: StoreSpec): Store =>
     isBucket(place) || place.filesystem !== undefined
-      ? { ...openStore(place, secrets), keyring, succeeds: succeeds(place), ...keyCreator(place) }
+      ? { ...openStore(place, secrets), keyring, succeeds: succeeds(place), ensureKey: keyCreator(place) }
       : refusingStore('no store', new StoreError('StoreMisconfigured', NO_STORE));
   const at = (recorded: StoreSpec): Store => {
     const place = locate(recorded);

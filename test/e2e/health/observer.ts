@@ -101,6 +101,7 @@ export async function startObserver(lab: Lab): Promise<Observer> {
     observerName: 'objective',
     objectiveUid: 'objective',
     observerLinks: { read: async () => new Map(), close: async () => undefined },
+    watched: { scenarios: () => [] },
     lifetime: stop.signal,
   });
   const counting: typeof reconcile = async (key, signal) => {

@@ -14,7 +14,7 @@ import type { Lab } from '../../../hack/lab/types.ts';
 import type { StoreSpec } from '../../../src/api/v1alpha1/dr-scenario-store.ts';
 import { snapshotKey } from '../../../src/domain/data/mover/repository.ts';
 import { connector } from '../../../src/replication/volumes/mover/access.ts';
-import { createStores } from '../../../src/system/store/stores.ts';
+import { createNoKey, createStores } from '../../../src/system/store/stores.ts';
 import { storeOpener } from '../../../src/system/store/system-stores.ts';
 import { aKey, keyringOf } from '../../support/store/keyring.ts';
 import { getLab } from '../lab.ts';
@@ -98,7 +98,12 @@ async function expectCopied(
   expect(listTree(target)).toBe(listTree(source));
   const operatorStore = createStores(
     {},
-    { ...deps, keyring: async () => undefined, openStore: storeOpener({ ...deps, threads: 4 }) },
+    {
+      ...deps,
+      keyring: async () => undefined,
+      createKey: createNoKey,
+      openStore: storeOpener({ ...deps, threads: 4 }),
+    },
   ).at(store);
   expect(await operatorStore.get(snapshotKey(REPOSITORY, copy.snapshot), signal)).toBeDefined();
   const forget = { kind: 'Forget', snapshots: [copy.snapshot], keep: [], owner: 'u', asOf: Date.now() };

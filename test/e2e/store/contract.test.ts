@@ -14,7 +14,7 @@ import { ensureS3 } from '../../../hack/harness/s3.ts';
 import type { Lab } from '../../../hack/lab/types.ts';
 import type { StoreSpec } from '../../../src/api/v1alpha1/dr-scenario-store.ts';
 import type { Store } from '../../../src/system/store/store.ts';
-import { createStores } from '../../../src/system/store/stores.ts';
+import { createNoKey, createStores } from '../../../src/system/store/stores.ts';
 import { storeOpener } from '../../../src/system/store/system-stores.ts';
 import { startStoreProxy } from '../../faults/store-proxy.ts';
 import { getLab } from '../lab.ts';
@@ -54,7 +54,12 @@ function open({ store: { filesystem, s3, azure, gcs }, credentials }: Server, ch
   const deps = depsWith({ [EMULATOR_SECRET]: data });
   return createStores(
     {},
-    { ...deps, keyring: async () => undefined, openStore: storeOpener({ ...deps, threads: 4 }) },
+    {
+      ...deps,
+      keyring: async () => undefined,
+      createKey: createNoKey,
+      openStore: storeOpener({ ...deps, threads: 4 }),
+    },
   ).at(spec);
 }
 

@@ -37,7 +37,12 @@ export const credentialsOf = ({ accessKeyId, secretAccessKey }: S3Login): Record
 });
 
 export function depsWith(secrets: Secrets): S3Deps {
-  return { clock: systemClock, random: Math.random, secrets: async (name) => secrets[name] };
+  return {
+    clock: systemClock,
+    random: Math.random,
+    secrets: async (name) => secrets[name],
+    proxyFor: () => undefined,
+  };
 }
 
 export function specOf(server: S3Login, bucket: string, more: Partial<S3StoreSpec> = {}): S3StoreSpec {

@@ -72,7 +72,9 @@ export function storeOn({ s3 }: LabVelero): Store {
     accessKeyId: encoded(s3.accessKeyId),
     secretAccessKey: encoded(s3.secretAccessKey),
   });
-  return withTestKey(s3Store(storeSpec(s3.endpoint), { secrets, clock, random: Math.random }));
+  return withTestKey(
+    s3Store(storeSpec(s3.endpoint), { secrets, clock, random: Math.random, proxyFor: () => undefined }),
+  );
 }
 
 /** The value for spec.replication.store.s3. */

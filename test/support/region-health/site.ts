@@ -38,6 +38,7 @@ export function testSite(name: string, clock: Clock, links: ObserverLinks | unde
       observer: { region: ignore, regionConditions: ignore, zone: ignore, forgetRegion: ignore },
       observerName: 'objective',
       observerLinks,
+      watched: { scenarios: () => [] },
       lifetime: never,
     });
   let reconcile = start(links);

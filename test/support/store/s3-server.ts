@@ -41,7 +41,7 @@ export async function startS3Server(): Promise<S3Server> {
 export function storeAt(port: number): Store {
   const place = { bucket: 'points', region: 'eu-north-1', endpoint: `http://127.0.0.1:${port}` };
   const secrets = async () => ({ accessKeyId: 'bWU=', secretAccessKey: 'c2VjcmV0' });
-  const deps = { secrets, clock: systemClock, random: Math.random };
+  const deps = { secrets, clock: systemClock, random: Math.random, proxyFor: () => undefined };
   return s3Store({ ...place, forcePathStyle: true, credentialsSecret: 'bucket' }, deps);
 }
 

@@ -53,13 +53,13 @@ export async function openTunnel(
 }
 
 /** An agent for Node's HTTPS client that uses a tunnel for the hosts that have a proxy. */
-export function proxiedHttpsAgent(proxyFor: ProxyFor | undefined, options: AgentOptions = {}): Agent {
+export function proxiedHttpsAgent(proxyFor: ProxyFor, options: AgentOptions = {}): Agent {
   const agent = new Agent(options);
   const connectDirectly = agent.createConnection.bind(agent);
   agent.createConnection = (to, done: (error: Error | null, socket?: unknown) => void) => {
     const host = textAt(to, 'host') ?? '';
     const target = new URL(`https://${isIP(host) === 6 ? `[${host}]` : host}:${to.port}`);
-    const proxy = proxyFor?.(target);
+    const proxy = proxyFor(target);
     if (proxy === undefined) return connectDirectly(to);
     openTunnel(proxy, target)
       .then((socket) => connectDirectly(Object.assign({}, to, { socket })))

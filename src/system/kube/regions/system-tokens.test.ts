@@ -46,6 +46,7 @@ afterAll(async () => {
 const issue = (identity: TokenRequest['identity']) =>
   tokenIssuer({
     clock: { now: () => now },
+    proxyFor: () => undefined,
     aws: { region: 'us-east-2', credentials: { ...POD_KEY }, endpoint: issuers.http },
     google: {
       client: new OAuth2Client({ credentials: { access_token: POD_TOKEN } }),

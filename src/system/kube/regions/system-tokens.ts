@@ -14,11 +14,11 @@ import type { IssuedToken, IssueToken, TokenRequest } from './region-logins.ts';
 
 export interface IssuerDeps {
   readonly clock: Pick<Clock, 'now'>;
-  readonly proxyFor?: ProxyFor;
+  readonly proxyFor: ProxyFor;
   /** The following replace the credentials and endpoints that the SDKs find in the Pod's environment. */
   readonly aws: Pick<STSClientConfig, 'region' | 'credentials' | 'endpoint'>;
   readonly google?: { readonly client: AuthClient; readonly endpoint: string };
-  readonly azure?: WorkloadIdentityCredentialOptions;
+  readonly azure: WorkloadIdentityCredentialOptions;
 }
 
 type Identity<Provider> = Extract<RegionIdentity, { provider: Provider }>;
