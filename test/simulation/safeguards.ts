@@ -11,6 +11,16 @@ export const SAFEGUARDS: Record<string, Safeguard> = {
     description: 'Rolling back a planned move that fails before DNS is switched',
     edits: [{ file: 'src/domain/records/journal/rollback.ts', from: 'needed.every(', to: 'needed.some(' }],
   },
+  'earlier-arrival': {
+    description: 'Replicating the objects that were created between two attempts of a move',
+    edits: [
+      {
+        file: 'src/controllers/dr-scenario/fencing/after-fencing.ts',
+        from: 'arrivedAt, restored',
+        to: 'arrivedAt: startedAt, restored',
+      },
+    ],
+  },
   'reader-wait': {
     description: 'Prolonging the wait of a mover only with a task or a move',
     edits: [
