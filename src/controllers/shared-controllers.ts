@@ -64,7 +64,7 @@ export async function withSpared(
         ? isMember(one)
         : side.namespaces.includes(one.metadata.namespace ?? ''),
     );
-    const facts = { own, source, kinds, hasStandby: false };
+    const facts = { own, source, kinds, adoptsWorkloads: false };
     const served = [...ownControllers(facts).values()].flat().map(({ group, kind }) => kindName(group, kind));
     const [objects, isFenced] = await Promise.all([
       listEverywhere(cluster, served, signal, asUser),

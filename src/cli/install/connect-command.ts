@@ -17,7 +17,7 @@ import { type ActionList, confirmAndPerform } from './actions.ts';
 import { imageChecks, regionActions, releaseAction } from './apply.ts';
 import { InstallError } from './error.ts';
 import { type UninstallOptions } from './inventory.ts';
-import { captureAll, isStandbyOf, lastCopiesIn } from './last-copies.ts';
+import { captureAll, isRecoveryRegionOf, lastCopiesIn } from './last-copies.ts';
 import { type ReleaseOptions, withReleaseOptions } from './options.ts';
 import { givenValues, isRegionOf, listOwn, planRegion, planRegionRelease, planRelease } from './plan.ts';
 import { checkOwnership, planOwners } from './preflight.ts';
@@ -153,7 +153,7 @@ async function disconnectActions(
   // A cluster that is already deleted has nothing to lose, and must make way for another.
   const isThere =
     site !== undefined || (!isAbsent(region) && !['Failed', 'Unreachable'].includes(status?.verdict ?? ''));
-  const backedUp = scenarios.filter((one) => isThere && isStandbyOf(name, one));
+  const backedUp = scenarios.filter((one) => isThere && isRecoveryRegionOf(name, one));
   const isStale =
     backedUp.length > 0 && (await readLiveness(cluster, options, run)).liveness.state === 'Stale';
   const last = isThere ? [...(await lastCopiesIn(name, site?.cluster, scenarios, run))] : [];

@@ -31,7 +31,7 @@ type Found = readonly [what: string, data: Data, remedy?: string];
 const UNIQUE: Data = { kind: 'Regional', isDuplicate: false, scenario: undefined };
 
 /** Whether the region gets the scenario's copies, and may have one. */
-export function isStandbyOf(region: string, object: KubeObject): boolean {
+export function isRecoveryRegionOf(region: string, object: KubeObject): boolean {
   const { spec, status = {} } = storedScenario(object);
   const { recoveryPoints = [], missingPoints = [], acceptedSpec = spec, placement } = status;
   return (
@@ -44,7 +44,7 @@ function recordedIn(region: string, object: KubeObject, scenario: Backup | undef
   const [name, { status = {} }] = [describe(object), storedScenario(object)];
   const { recoveryPoints = [], setAside = [], volumes = [], placement } = status;
   const found: Found[] = [];
-  if (isStandbyOf(region, object))
+  if (isRecoveryRegionOf(region, object))
     found.push([`its copy of ${name}`, { kind: 'Regional', isDuplicate: true, scenario }]);
   for (const { volume } of setAside.filter((one) => one.region === region && one.state !== 'InStore'))
     found.push([`${volume} of ${name}`, UNIQUE, 'restore it, or confirm the deletion']);
@@ -104,7 +104,7 @@ export async function lastCopiesIn(
 }
 
 /**
- * Captures scenarios before their standby goes, because a capture checks the store, and a status may be hours old.
+ * Captures scenarios before their recovery cluster goes, because a capture checks the store, and a status may be hours old.
  * @returns the failures. @throws InstallError, KubeError
  */
 export async function captureAll(

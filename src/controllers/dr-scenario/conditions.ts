@@ -131,8 +131,11 @@ export const unlessInDoubt = (protection: ConditionUpdate, doubt: Doubt | undefi
     : protection;
 
 /** A current recovery point protects nothing without a cluster to restore it in, and is not a fault either. */
-export const unlessOnlyBackedUp = (protection: ConditionUpdate, hasNoStandby: boolean): ConditionUpdate =>
-  protection.status === 'True' && hasNoStandby ? { ...protection, type: 'BackedUp' } : protection;
+export const unlessOnlyBackedUp = (
+  protection: ConditionUpdate,
+  lacksRecoveryCluster: boolean,
+): ConditionUpdate =>
+  protection.status === 'True' && lacksRecoveryCluster ? { ...protection, type: 'BackedUp' } : protection;
 
 const inFormerStore = ({ store }: PointStatus, { replication }: DRScenarioSpec): string =>
   store === undefined

@@ -52,8 +52,10 @@ export interface ScenarioInputs {
 export const newestPointOf = ({ points, parsed }: ScenarioInputs): PointStatus | undefined =>
   newestVerified(points.offered) ?? parsed.status.recoveryPoint;
 
-export const hasNoStandby = ({ regions }: ScenarioInputs, spec: DRScenarioSpec | undefined): boolean =>
-  spec !== undefined && regions.get(spec.recovery.region)?.isAbsent === true;
+export const lacksRecoveryCluster = (
+  { regions }: ScenarioInputs,
+  spec: DRScenarioSpec | undefined,
+): boolean => spec !== undefined && regions.get(spec.recovery.region)?.isAbsent === true;
 
 /** Describes why the region is known to be down, if it is. */
 export function outageOf({ regions }: Pick<ScenarioInputs, 'regions'>, region: string): string | undefined {

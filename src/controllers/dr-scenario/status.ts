@@ -39,7 +39,7 @@ import {
 import type { Decision } from './decide.ts';
 import { drTestView } from './dr-test/schedule.ts';
 import type { StatusFacts, StatusPart } from './feature.ts';
-import { hasNoStandby, type ScenarioInputs } from './inputs.ts';
+import { lacksRecoveryCluster, type ScenarioInputs } from './inputs.ts';
 import { FEATURES, type JobResults } from './jobs.ts';
 import { notOwnerCondition } from './ownership/view.ts';
 import { sourceProblem, withVerdict } from './phase.ts';
@@ -184,7 +184,7 @@ function conditionUpdates(
     notOwnerCondition(inputs.parsed.status) ??
       unlessOnlyBackedUp(
         unlessInDoubt(protectedCondition(facts, spec, replicators, key.problem), inputs.doubt),
-        hasNoStandby(inputs, spec),
+        lacksRecoveryCluster(inputs, spec),
       ),
     failoverCondition(decision, key.problem),
     replicatedCondition(decision, spec, capture, preview, inputs.parsed.status),

@@ -27,7 +27,7 @@ import { createIfAbsent } from '../../../system/kube/requests.ts';
 import { SCHEDULED_LABEL } from '../../executions.ts';
 import { resourceOf } from '../../resources.ts';
 import type { Decision } from '../decide.ts';
-import { hasNoStandby, outageOf, type ScenarioInputs } from '../inputs.ts';
+import { lacksRecoveryCluster, outageOf, type ScenarioInputs } from '../inputs.ts';
 
 export interface DrTestView {
   readonly proven: DrTestResult | undefined;
@@ -38,7 +38,7 @@ export interface DrTestView {
 }
 
 function scheduleOf(inputs: ScenarioInputs, spec: DRScenarioSpec | undefined): TestSchedule {
-  const status = { ...inputs.parsed.status, noStandby: hasNoStandby(inputs, spec) || undefined };
+  const status = { ...inputs.parsed.status, noStandby: lacksRecoveryCluster(inputs, spec) || undefined };
   return spec === undefined ? { kind: 'none' } : testScheduleOf(spec, status, inputs.object.metadata.uid);
 }
 

@@ -306,7 +306,7 @@ async function checkAddOn(own: readonly KubeObject[], source: Platform, check: P
   const facts = {
     own,
     source,
-    hasStandby: adoptionPolicyOf(spec) !== 'Identical',
+    adoptsWorkloads: adoptionPolicyOf(spec) !== 'Identical',
     kinds: await check.source.discover(signal),
   };
   const controllers = ownControllers(facts);

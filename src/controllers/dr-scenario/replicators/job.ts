@@ -32,10 +32,10 @@ import { explainFailure, type Feature, type FeatureJob } from '../feature.ts';
 import { isMoving } from '../fencing/request.ts';
 import { identityOf, type ScenarioInputs } from '../inputs.ts';
 
-// Decides whether a scenario's replicators run, and whether they may overwrite data in the standby region.
+// Decides whether a scenario's replicators run, and whether they may overwrite data in the recovery region.
 
 interface ReplicatorRequest extends Subject {
-  readonly standby: Overwritable;
+  readonly overwritable: Overwritable;
 }
 
 /** Why replicators are not running. A failed source is no reason, because databases and buckets may outlive it. */
@@ -67,12 +67,12 @@ function replicatorRequestsOf(inputs: ScenarioInputs, decision: Decision): reado
     guard: { vanished: inputs.parsed.status.vanished },
     isActivatedManually:
       placement !== undefined && placement.execution === undefined && !isInitial(placement),
-    standby: standbyOf(inputs, spec, epoch),
+    overwritable: overwritableOf(inputs, spec, epoch),
   };
   return replicatorsOf(spec).map(({ name }) => ({ ...common, name }));
 }
 
-function standbyOf(
+function overwritableOf(
   { parsed, executions, object, regions, doubt }: ScenarioInputs,
   { source, recovery: { region } }: DRScenarioSpec,
   epoch: number,
@@ -170,7 +170,7 @@ async function run(
   signal: AbortSignal,
 ): Promise<Run | undefined> {
   const { clock } = deps;
-  const { name, spec, standby } = request;
+  const { name, spec, overwritable } = request;
   const settings = replicatorsOf(spec).find((each) => each.name === name);
   const replicator = before?.replicator ?? openReplicator(request, deps);
   if (settings === undefined || replicator === undefined) return undefined;
@@ -179,7 +179,7 @@ async function run(
     again = DEFAULT_INTERVAL,
     ...observed
   } = await withinDeadline(clock, CALL_DEADLINE, signal, (bounded) =>
-    replicator.replicate(standby, bounded),
+    replicator.replicate(overwritable, bounded),
   ).catch((error: unknown): Observed => {
     signal.throwIfAborted();
     const message = error instanceof DeadlineExceededError ? error.message : explainFailure(error);

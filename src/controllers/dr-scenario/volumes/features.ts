@@ -16,7 +16,7 @@ import {
   type StatusPart,
   VOLUME_COPY_DEADLINE,
 } from '../feature.ts';
-import { hasNoStandby } from '../inputs.ts';
+import { lacksRecoveryCluster } from '../inputs.ts';
 import { keyStateOf } from '../points/recovery-key.ts';
 import { regionalCopyCondition } from '../points/regional-copy.ts';
 import { sourceViewOf } from '../preview/preview.ts';
@@ -54,7 +54,7 @@ function volumesPart(
 ): StatusPart {
   const before = inputs.parsed.status;
   const { effectiveSpec: spec } = decision;
-  const noStandby = hasNoStandby(inputs, spec) || undefined;
+  const noStandby = lacksRecoveryCluster(inputs, spec) || undefined;
   const observations = {
     noStandby,
     source: sourceViewOf(capture, preview),

@@ -38,7 +38,7 @@ import type { Deps } from '../../deps.ts';
 import type { Now } from '../capture/gather-schedule.ts';
 import type { Decision } from '../decide.ts';
 import { isAwaitingFence } from '../fencing/view.ts';
-import { hasNoStandby, identityOf, type ScenarioInputs } from '../inputs.ts';
+import { identityOf, lacksRecoveryCluster, type ScenarioInputs } from '../inputs.ts';
 import {
   type CopyDeps,
   type CopyRequest,
@@ -146,7 +146,7 @@ export function startMaintenance(
 ): MaintenanceResult | undefined {
   const request = maintenanceRequestOf(inputs, decision);
   const result = job.start(key, request);
-  const isSameCluster = (result?.noStandby === true) === hasNoStandby(inputs, decision.effectiveSpec);
+  const isSameCluster = (result?.noStandby === true) === lacksRecoveryCluster(inputs, decision.effectiveSpec);
   if (result === undefined || (result.movedAt >= lastMoveAt(inputs) && isSameCluster)) return result;
   job.cancel(key);
   return job.start(key, request);
@@ -160,7 +160,7 @@ function maintenanceRequestOf(
   const { recoveryPoint: point, vanished, setAside = [], placement, lastExecution } = inputs.parsed.status;
   if (effectiveSpec === undefined || capture.kind === 'held' || point === undefined) return undefined;
   // Pre-filling starts from the region's old volumes, which are in use until it is fenced.
-  const noStandby = hasNoStandby(inputs, effectiveSpec);
+  const noStandby = lacksRecoveryCluster(inputs, effectiveSpec);
   if (!noStandby && isAwaitingFence(inputs.parsed.status, effectiveSpec.recovery.region)) return undefined;
   // Without a bucket no method has work between captures, and a point in an earlier store is not in this one.
   if (!isBucket(effectiveSpec.replication.store) || point.store !== undefined) return undefined;

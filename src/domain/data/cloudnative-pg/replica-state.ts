@@ -70,17 +70,17 @@ export type SecondPrimaryState =
 export interface TwoPrimaries {
   readonly primary: KubeObject;
   readonly former: KubeObject;
-  readonly standby: 'Unused' | 'Fenced' | 'InDoubt';
+  readonly overwritable: 'Unused' | 'Fenced' | 'InDoubt';
 }
 
 /** @param epoch that of the scenario */
 export function secondPrimaryState(
-  { primary, former, standby }: TwoPrimaries,
+  { primary, former, overwritable }: TwoPrimaries,
   epoch: number,
 ): SecondPrimaryState {
   const isSuperseded = epochOf(former) < epochOf(primary);
   if (isSuperseded && !areInstancesFenced(former)) return 'Superseded';
-  if (standby === 'Fenced' && epochOf(former) < epoch) return 'Replaceable';
+  if (overwritable === 'Fenced' && epochOf(former) < epoch) return 'Replaceable';
   if (isSuperseded) return 'Stopped';
-  return standby === 'Unused' ? 'Unrelated' : 'InDoubt';
+  return overwritable === 'Unused' ? 'Unrelated' : 'InDoubt';
 }

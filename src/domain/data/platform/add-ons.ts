@@ -41,8 +41,8 @@ export interface AddOnFacts {
   /** The replicated objects in the scenario's namespaces. */
   readonly own: readonly KubeObject[];
   readonly source: Platform;
-  /** Whether a workload of the same name in the recovery cluster is a standby that a move takes over. */
-  readonly hasStandby: boolean;
+  /** Whether a move takes over a workload of the same name in the recovery cluster. */
+  readonly adoptsWorkloads: boolean;
   /** The kinds that the source serves. */
   readonly kinds: readonly Kind[];
   /** Whether an object has left the region with its application, and so needs no controller there. */
@@ -153,7 +153,7 @@ export function addOnStatus(
     const matched = main.flatMap(([one, kinds]) => (hasEquivalent(one, kinds, source, there) ? one : []));
     const hasPart = (one: Controller): boolean =>
       hasTwin(one.workload, there) || matched.some((root) => root === one || isPartOf(root, one));
-    const hasRest = rest.every((one) => !facts.hasStandby && hasTwin(one, there));
+    const hasRest = rest.every((one) => !facts.adoptsWorkloads && hasTwin(one, there));
     return main.length > 0 && matched.length === main.length && all.every(hasPart) && hasRest;
   };
   if (recovery !== undefined && !hasData && isProvided(recovery)) return { ...status, addOn: 'Provided' };

@@ -107,7 +107,7 @@ export function protectionGaps(evidence: Evidence): readonly Gap[] {
     preflightGaps,
     policyGaps,
     keyGaps,
-    standbyGaps,
+    recoveryClusterGaps,
   ].flatMap((check) => check(evidence));
 }
 
@@ -198,7 +198,7 @@ function regionGaps({ spec, recovery, now }: Evidence): Gap[] {
 }
 
 /** It comes last: if it is the first gap, the application is backed up. */
-function standbyGaps({ spec, status: { noStandby, volumes = [] } }: Evidence): Gap[] {
+function recoveryClusterGaps({ spec, status: { noStandby, volumes = [] } }: Evidence): Gap[] {
   if (noStandby !== true) return [];
   const { bytes, time } = predictDownload(volumes);
   const download =

@@ -68,11 +68,11 @@ function roleIn(
 /** The name alone does not show that the namespace has a standby or the leftovers of that application. */
 function reservedFor(scenario: ScenarioObject, { isEmpty, isFenced, labels }: SourceNamespace): Verdict {
   const spec = specOf(scenario);
-  const hasStandby =
+  const expectsCopy =
     scenario.status.standby !== undefined ||
     adoptionPolicyOf(spec) !== 'Identical' ||
     replicatorsOf(spec).length > 0;
-  return isEmpty || isFenced || hasStandby || labels[SCENARIO_LABEL] !== undefined
+  return isEmpty || isFenced || expectsCopy || labels[SCENARIO_LABEL] !== undefined
     ? ignored(`its name is reserved for an application from ${spec.source.region}`)
     : unprotected(
         `an application from ${spec.source.region} would be recovered into it: map that to another namespace with a transform, or add this one to namespaces.ignore if it is its standby`,
@@ -191,11 +191,11 @@ export function coverageOf(
   const entries = [...ofNamespaces, ...ofPvcs].flatMap(([name, verdict]) =>
     verdict.state === 'Protected' ? [] : { name, ...verdict },
   );
-  const lacksStandby = (name: string): boolean =>
+  const lacksRecoveryCluster = (name: string): boolean =>
     owners(name.replace(/\/.*/, '')).some(({ status }) => status.noStandby === true);
   return {
-    namespaces: countsOf(ofNamespaces, lacksStandby),
-    pvcs: countsOf(ofPvcs, lacksStandby),
+    namespaces: countsOf(ofNamespaces, lacksRecoveryCluster),
+    pvcs: countsOf(ofPvcs, lacksRecoveryCluster),
     entries: entries.toSorted((a, b) => b.state.localeCompare(a.state)).slice(0, MAX_COVERAGE_ENTRIES),
   };
 }
@@ -242,12 +242,12 @@ function ofPvc(pvc: string, scenario: ScenarioObject, gaps: readonly Risk[] = []
 
 function countsOf(
   verdicts: ReadonlyMap<string, Verdict>,
-  lacksStandby: (name: string) => boolean,
+  lacksRecoveryCluster: (name: string) => boolean,
 ): RegionCoverage['namespaces'] {
   const named = (wanted: Verdict['state']): readonly string[] =>
     [...verdicts].flatMap(([name, { state }]) => (state === wanted ? name : []));
   const covered = named('Protected');
-  const backedUp = covered.filter(lacksStandby).length;
+  const backedUp = covered.filter(lacksRecoveryCluster).length;
   return {
     protected: covered.length - backedUp,
     ...(backedUp > 0 && { backedUp }),

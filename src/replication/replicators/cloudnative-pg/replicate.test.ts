@@ -83,9 +83,9 @@ async function aPair() {
       replicatorServices: NO_REPLICATOR_SERVICES,
     },
   );
-  const observe = async (standby: Overwritable = 'Unused') => {
+  const observe = async (overwritable: Overwritable = 'Unused') => {
     await clock.advance(seconds(40));
-    return replicator?.replicate(standby, signal);
+    return replicator?.replicate(overwritable, signal);
   };
   await observe();
   await north.patch({ status: STATUS });
@@ -305,10 +305,10 @@ test.for([
   ['was promoted', { spec: { replica: { primary: 'antipode-eu-north' } } }, 'Unused'],
   ['has a later epoch', { metadata: { annotations: { 'antipode.dev/epoch': '5' } } }, 'Unused'],
   ['is in a region that may be active', {}, 'InDoubt'],
-] as const)('a Cluster that %s is not replaced by a staged clone', async ([, patch, standby]) => {
+] as const)('a Cluster that %s is not replaced by a staged clone', async ([, patch, overwritable]) => {
   const { north, observe, old } = await aStagedClone();
   await north.patch(patch);
-  await observe(standby);
+  await observe(overwritable);
   expect(await north.field('metadata', 'uid')).toBe(old);
 });
 

@@ -190,7 +190,7 @@ export function replication(pair: Pair, deps: ReplicatorDeps): Replicator['repli
     let replica = await to.read(signal);
     if (replica === undefined) return initializing(await createReplica(primary, pair, clock.now(), signal));
     if (!isReplica(replica))
-      return replaceFormerPrimary({ primary, former: replica, standby: overwritable }, pair, signal);
+      return replaceFormerPrimary({ primary, former: replica, overwritable }, pair, signal);
     if (!isPair(primary, replica) && !(isLinkable(primary) && isLinkable(replica)))
       return stalled(
         `${to.title} is a replica, but the Clusters do not name each other in spec.replica.self, primary and source. Correct them, or delete the replica`,

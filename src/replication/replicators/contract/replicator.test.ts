@@ -9,7 +9,7 @@ test.for([
   ['Primary', 'Unused', 'status'],
   ['Primary', 'InDoubt', 'status'],
   ['Primary', 'Fenced', 'prepare'],
-] as const)('the role %s in a region that is %s is followed by %s', async ([role, standby, verb]) => {
+] as const)('the role %s in a region that is %s is followed by %s', async ([role, overwritable, verb]) => {
   const sent: string[] = [];
   const transport: Transport = {
     interval: seconds(5),
@@ -20,7 +20,8 @@ test.for([
   };
   const subject = { scenario: { namespace: 'dr', name: 'shop' }, spec: scenarioSpec, name: 'db', epoch: 0 };
   const replicator = contractReplicator(transport, subject, { now: () => instant(0) });
-  for (let call = 0; call < 2; call += 1) await replicator.replicate(standby, new AbortController().signal);
+  for (let call = 0; call < 2; call += 1)
+    await replicator.replicate(overwritable, new AbortController().signal);
   expect(sent).toEqual(['status', verb]);
 });
 
