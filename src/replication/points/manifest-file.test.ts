@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeEach, expect, test } from 'vitest';
 import { base64, makePoint, shop, silent } from '../../../test/e2e/store/support.ts';
+import { manifestOf } from '../../../test/support/execution/manifest.ts';
 import { nativeEngine } from '../../../test/support/services.ts';
 import { directoryStore } from '../../../test/support/store/directory-store.ts';
 import { aKey, keyringOf, withKeyring, withoutKey } from '../../../test/support/store/keyring.ts';
@@ -14,6 +15,7 @@ import { systemClock } from '../../system/clock.ts';
 import { encrypt } from '../../system/store/age.ts';
 import type { Store } from '../../system/store/store.ts';
 import { encryptedArchiveKey, manifestKey } from './layout.ts';
+import { parseManifestFile, pointDigest, sealedManifest } from './manifest-file.ts';
 import { ARCHIVE_PART_BYTES, openPoint } from './points.ts';
 import { jsonFile } from './record-file.ts';
 
@@ -53,6 +55,25 @@ test.each([
   expect((await valueIn(store, name)) === base64(value)).toBe(true);
   expect(await plain.list('velero/', signal)).toEqual([]);
   expect((await fileOf(encryptedArchiveKey(name))).toString('latin1')).toMatch(/^age-encryption.org\/v1\n/);
+});
+
+// Do not update these messages when the current ones change.
+test("an earlier release's warnings are sorted on reading, and its signature and digest stay valid", async () => {
+  const excluded = 'spec.resources excludes 1 object that p1 has: Secret/shop/token';
+  const cycle =
+    'a likely needs b (rule: field), but this dependency is ignored because it would create a cycle: a -> b -> a';
+  const manifest = manifestOf({ warnings: ['another', cycle, excluded] });
+  const stored = jsonFile(manifest);
+
+  const file = await parseManifestFile(manifest.name, await sealedManifest(stored, key), keyringOf([key]));
+
+  expect(file).toMatchObject({
+    kind: 'valid',
+    point: {
+      digest: pointDigest(stored),
+      manifest: { warnings: ['another', excluded], exclusionWarnings: [excluded], orderWarnings: [cycle] },
+    },
+  });
 });
 
 const TAMPERING: Record<string, (name: string, other: string) => Promise<unknown>> = {

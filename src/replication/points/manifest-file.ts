@@ -13,6 +13,7 @@ import {
   type Keyring,
   type RecoveryKey,
 } from '../../domain/objects/point-format/recovery-key.ts';
+import { upgradeManifest } from '../../domain/objects/point-format/upgrade.ts';
 import { orError } from '../../system/runtime/deadline.ts';
 import { envelopeOf, isSignedBy, signedEnvelope } from '../../system/signing/envelope.ts';
 import { DecryptionError, decrypt, encrypt } from '../../system/store/age.ts';
@@ -116,7 +117,9 @@ export async function parseManifestFile(
 
 function pointIn(name: string, plain: Uint8Array, value: unknown): PublishedPoint | undefined {
   const manifest = pointManifest.safeParse(value).data;
-  return manifest?.name === name ? { manifest, digest: pointDigest(plain) } : undefined;
+  return manifest?.name === name
+    ? { manifest: upgradeManifest(manifest), digest: pointDigest(plain) }
+    : undefined;
 }
 
 /** A wrong key is an error of the installation, not damage: the point is usable once the right key is installed. */

@@ -19,7 +19,7 @@ describe('objects excluded since the previous point', () => {
   test('are reported by later points for as long as anything is excluded', () => {
     const { lastWith, warnings } = excludedSince(before, [token]);
     const next = { name: 'shop-2', objects: objectsOf('Deployment/shop/web'), lastWith: [...lastWith] };
-    const withWarnings = { ...next, warnings: ['something else', ...warnings] };
+    const withWarnings = { ...next, exclusionWarnings: [...warnings] };
     expect(excludedSince(withWarnings, [token])).toEqual({ lastWith, warnings });
     expect(excludedSince(withWarnings, [])).toEqual({ lastWith: [], warnings: [] });
   });

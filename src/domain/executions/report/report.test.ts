@@ -228,10 +228,8 @@ describe('reportOf', () => {
     );
   });
 
-  test('omits cut cycles, also from a point of version 0.3.0', () => {
-    const cycle =
-      'a likely needs b (rule: field), but this dependency is ignored because it would create a cycle: a -> b -> a';
-    const manifest = manifestOf({ warnings: [cycle], orderWarnings: ['another cycle'] });
+  test('omits cut cycles', () => {
+    const manifest = manifestOf({ orderWarnings: ['a cycle'] });
     expect(reportOf({ ...facts, manifest })).toEqual(reportOf(facts));
   });
 

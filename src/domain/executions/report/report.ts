@@ -11,7 +11,6 @@ import { confirmedSinceCapture, currentAsOf, isAhead } from '../../data/points/p
 import { baselineWarnings } from '../../data/readiness-baseline/baseline.ts';
 import { type PvcDataState, pvcStates } from '../../data/volumes/pvc-data-state.ts';
 import type { PointManifest } from '../../objects/point-format/point.ts';
-import { recoveryWarningsOf } from '../../objects/point-format/stored-text.ts';
 import { passedFenceWarning } from '../../records/journal/passed-fences.ts';
 import {
   type ExecutionPlan,
@@ -216,7 +215,7 @@ function warningsOf({ plan, manifest, source, steps }: ReportFacts): string[] {
     return [...warnings, message];
   }
   warnings.push(...baselineWarnings(manifest));
-  const pointWarnings = recoveryWarningsOf(manifest);
+  const pointWarnings = manifest.warnings ?? [];
   warnings.push(...pointWarnings.slice(0, MAX_LISTED));
   if (pointWarnings.length > MAX_LISTED)
     warnings.push(`The recovery point has ${pointWarnings.length - MAX_LISTED} more warnings.`);

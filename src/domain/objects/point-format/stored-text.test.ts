@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { emptyVolumeCount, exclusionWarningsOf, isLossGrowing, massDeletionMarker } from './stored-text.ts';
+import { emptyVolumeCount, isLossGrowing, massDeletionMarker } from './stored-text.ts';
 
 // The messages are as d3d676b wrote them. Do not update them when current messages change.
 describe('facts that earlier releases stored only as text', () => {
@@ -12,17 +12,13 @@ describe('facts that earlier releases stored only as text', () => {
     expect([isLossGrowing({ lost }), emptyVolumeCount({ lost })]).toEqual([isGrowing, volumes]);
   });
 
-  it('recognises the mass deletion marker and exclusion warnings', () => {
-    const warning = 'spec.resources excludes 1 object that p1 has: Secret/shop/token';
-
+  it('recognises the mass deletion marker', () => {
     expect(massDeletionMarker({ point: 'p1', isTold: true })).toBe('deleted by mistake?');
-    expect(exclusionWarningsOf({ warnings: ['another warning', warning] })).toEqual([warning]);
   });
 
   it('prefers structured fields to the text', () => {
     expect(isLossGrowing({ lost: 'a growing time', lossIsGrowing: false })).toBe(false);
     expect(emptyVolumeCount({ lost: '1 claim', emptyVolumes: 3 })).toBe(3);
     expect(massDeletionMarker({ marker: 'confirm me' })).toBe('confirm me');
-    expect(exclusionWarningsOf({ warnings: ['a', 'b'], exclusionWarnings: ['b'] })).toEqual(['b']);
   });
 });
