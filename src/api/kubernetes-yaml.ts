@@ -3,7 +3,7 @@
  * true and `0644` is octal, without its dates and base-60 numbers. The last of two equal keys wins.
  */
 import { boolYaml11Tag, CORE_SCHEMA, intCoreTag, intYaml11Tag, loadAll, mapTag } from 'js-yaml';
-import { isFields } from './fields.ts';
+import { isFields, numberAt, textAt } from './fields.ts';
 
 const intTag: typeof intCoreTag = {
   ...intCoreTag,
@@ -22,5 +22,20 @@ const mergingMapTag: typeof mapTag = {
 };
 const schema = CORE_SCHEMA.withTags(boolYaml11Tag, intTag, mergingMapTag);
 
-/** @returns the documents. @throws YAMLException */
-export const parseYaml = (text: string): readonly unknown[] => loadAll(text, { schema, json: true });
+/**
+ * Unlike the standard, kubectl accepts any indentation within brackets and quotes, such as a `]` below its key. Each such
+ * line is indented, which keeps its meaning, and the text is read again.
+ * @param budget how many characters may be read in all attempts
+ * @returns the documents. @throws YAMLException
+ */
+export function parseYaml(text: string, budget = 2 ** 22): readonly unknown[] {
+  try {
+    return loadAll(text, { schema, json: true });
+  } catch (error) {
+    const start = text.lastIndexOf('\n', (numberAt(error, 'mark', 'position') ?? 0) - 1) + 1;
+    const isUnclosed = /^(---|\s*$)/.test(text.slice(start));
+    if (textAt(error, 'reason') !== 'deficient indentation' || isUnclosed || budget < 0) throw error;
+    const indented = `${text.slice(0, start)}${' '.repeat(80)}${text.slice(start)}`;
+    return parseYaml(indented, budget - indented.length);
+  }
+}
