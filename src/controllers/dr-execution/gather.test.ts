@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { scenarioSpec, worldOf } from '../../../test/support/dr-execution/world.ts';
 import { partialCluster } from '../../../test/support/region.ts';
 import { releasedObjects } from '../../../test/support/released.ts';
-import { fieldsAt } from '../../api/fields.ts';
+import { arrayAt, fieldsAt } from '../../api/fields.ts';
 import { instant } from '../../domain/base/time.ts';
 import { OPEN_TO_ALL } from '../../domain/records/access/grant.ts';
 import { KubeError } from '../../system/kube/errors.ts';
@@ -149,10 +149,15 @@ describe('a restore and a failover at the same time', () => {
   });
 });
 
-it('abandons an execution that 0.5.0 has left running', async () => {
+it('abandons an execution that 0.5.0 has left running before it fenced the source', async () => {
   const [scenario] = await releasedObjects('b1b6eeb1', 'drscenario.yaml');
   const [ended] = await releasedObjects('b1b6eeb1', 'drexecution.yaml');
-  const running = ended && { ...ended, status: { ...fieldsAt(ended, 'status'), phase: 'Running' } };
+  const steps = arrayAt(ended, 'status', 'steps').map((step) => ({
+    ...fieldsAt(step),
+    phase: 'Pending',
+    startedAt: undefined,
+  }));
+  const running = ended && { ...ended, status: { ...fieldsAt(ended, 'status'), phase: 'Running', steps } };
   const objective = partialCluster('objective', {
     get: async ({ kind }) => (kind === 'DRScenario' ? scenario : running),
   });

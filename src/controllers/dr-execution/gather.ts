@@ -19,7 +19,7 @@ import { regionFactsOf } from '../../domain/executions/admission/admission-facts
 import type { RegionFacts } from '../../domain/executions/health/region-facts.ts';
 import { isEndPhase } from '../../domain/records/journal/ended.ts';
 import { type ExecutionPlan, isMove } from '../../domain/records/journal/plan-kind.ts';
-import { fencesSource } from '../../domain/records/journal/rollback.ts';
+import { fencesSource, hasBegun } from '../../domain/records/journal/rollback.ts';
 import { oriented } from '../../domain/records/scenario/reverse-replication.ts';
 import type { ScenarioIdentity } from '../../replication/scenario.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
@@ -137,7 +137,8 @@ async function effectiveScenario(
     const message = `DRScenario ${execution.spec.scenario} was deleted during this execution; ${messages.orphaned(steps)}`;
     return { kind: 'abandoned', reason: 'ScenarioDeleted', message };
   }
-  if (plan.series !== RELEASE_SERIES) {
+  // A move that has begun to fence its source must finish or roll back, or the application would run nowhere.
+  if (plan.series !== RELEASE_SERIES && !hasBegun(steps, 'Close')) {
     const message = `another version of Antipode started this execution, so ${RELEASE_SERIES} cannot continue it; ${messages.orphaned(steps)}. Check kubectl dr status ${execution.spec.scenario}, and start it again`;
     return { kind: 'abandoned', reason: 'OtherVersion', message };
   }
