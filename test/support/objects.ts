@@ -77,3 +77,15 @@ export function aWorkload(
   const template = { metadata: { labels: { app } }, spec: { containers, ...pod } };
   return anObject(kind, where, { spec: { selector: { matchLabels: { app } }, template, ...spec } });
 }
+
+/** The mover's ConfigMap, as a region's chart of that version writes it. */
+export const moverSettingsOf = (version: string): KubeObject => ({
+  apiVersion: 'v1',
+  kind: 'ConfigMap',
+  metadata: {
+    namespace: 'antipode-data',
+    name: 'antipode-mover',
+    labels: { 'app.kubernetes.io/version': version },
+  },
+  data: { image: `antipode:${version}` },
+});

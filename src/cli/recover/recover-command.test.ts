@@ -6,13 +6,16 @@ import { makePoint, shop } from '../../../test/e2e/store/support.ts';
 import { fileOf, run } from '../../../test/support/cli/program.ts';
 import { manualClock } from '../../../test/support/manual-clock.ts';
 import { memoryCluster } from '../../../test/support/memory-cluster.ts';
-import { anObject } from '../../../test/support/objects.ts';
+import { anObject, moverSettingsOf } from '../../../test/support/objects.ts';
+import { releasedBucket, releasedObjects } from '../../../test/support/released.ts';
 import { directoryStore } from '../../../test/support/store/directory-store.ts';
 import { withoutKey } from '../../../test/support/store/keyring.ts';
 import { MASS_DELETION_MARKER } from '../../domain/data/points/source-losses.ts';
 import { recordPrefix } from '../../replication/points/layout.ts';
 import { holdPoint } from '../../replication/points/list.ts';
+import { openPoint } from '../../replication/points/points.ts';
 import { RECORDS } from '../../replication/points/records.ts';
+import { ANTIPODE_VERSION } from '../../system/version.ts';
 
 test('recover changes nothing if a move record is damaged and the target has Pods', async () => {
   const { signal } = new AbortController();
@@ -94,4 +97,35 @@ test.each([
 
   expect(contacted).toEqual(contexts);
   expect(stdout + stderr).toContain(text);
+});
+
+test.each([
+  ['0.5.0', true, true],
+  ['0.5.0', false, false],
+  [ANTIPODE_VERSION, true, false],
+])('with the mover of %s and volume data: %s, recover refuses: %s', async (version, hasData, refuses) => {
+  const home = await mkdtemp(join(tmpdir(), 'antipode-mover-'));
+  onTestFinished(() => rm(home, { recursive: true }));
+  const [point] = await releasedObjects('b1b6eeb1', 'recoverypoints.yaml');
+  const { store } = await releasedBucket('b1b6eeb1');
+  const { signal } = new AbortController();
+  const { volumes = [] } = (await openPoint(store, point?.metadata.name ?? '', signal)).manifest;
+  await makePoint(withoutKey(directoryStore(home)), 0, 'value', signal, {
+    manifest: hasData ? { volumes } : {},
+  });
+  const target = memoryCluster('eu-north', { '': ['Namespace', 'ConfigMap', 'Secret', 'Pod'] });
+  target.put(moverSettingsOf(version));
+
+  const { stdout, stderr } = await run(
+    ['recover', `${shop.namespace}/${shop.name}`, '--store', home, '--filename', 'new.yaml'],
+    {
+      answer: 'no',
+      files: fileOf({}),
+      cli: { clock: manualClock(), connect: () => ({ ...target.cluster, close: async () => undefined }) },
+    },
+  );
+
+  expect(/nothing was changed: .*0\.5\.0/.test(stderr), stderr).toBe(refuses);
+  expect(stdout.includes('recovery point: ')).toBe(!refuses);
+  expect(target.calls.filter((call) => !/^(get|list) /.test(call))).toEqual([]);
 });

@@ -16,6 +16,7 @@ import { resolveRecord } from '../../recovery/dns/external-dns.ts';
 import { livePods } from '../../recovery/fencing/stop-pods.ts';
 import { chosenPoint } from '../../replication/points/wanted-point.ts';
 import type { ScenarioName } from '../../replication/scenario.ts';
+import { moverMismatch } from '../../replication/volumes/mover/access.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { keyText } from '../../system/kube/controller/reconciler.ts';
 import { KubeError } from '../../system/kube/errors.ts';
@@ -160,6 +161,8 @@ async function recover(recovery: Recovery, options: RecoverOptions, cli: CliCont
     return problem(
       `nothing was changed: ${firstFew(empty, 5)} would start empty, because the data is not in ${manifest.name}. To accept that, repeat the command with --accept-empty ${lacking.join(' ')}`,
     );
+  const mismatch = !isDone && (await moverMismatch(manifest, target, cli.signal));
+  if (mismatch) return problem(`nothing was changed: ${mismatch}, or use the CLI of its version`);
   if (isDone) cli.stdout(`${scenario.name} was already recovered in this cluster.\n`);
   else {
     cli.stdout(describeRecovery(recovery, cli.clock.now()));

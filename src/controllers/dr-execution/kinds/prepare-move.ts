@@ -5,6 +5,7 @@ import { hasTrait } from '../../../domain/records/journal/plan-kind.ts';
 import type { Observation } from '../../../domain/records/journal/reducer.ts';
 import { fencesSource } from '../../../domain/records/journal/rollback.ts';
 import { readFence, writeFence } from '../../../recovery/fencing/fence.ts';
+import { moverMismatch } from '../../../replication/volumes/mover/access.ts';
 import { keyText } from '../../../system/kube/controller/reconciler.ts';
 import { answerWithin } from '../../optional-read.ts';
 import { settleLeftRegion } from '../../settle-left-region.ts';
@@ -17,15 +18,18 @@ import { recordOverwritten } from '../steps/record-overwritten.ts';
 export async function prepareMove(context: RestoreContext, signal: AbortSignal): Promise<Observation> {
   const { plan, steps, execution, isDryRun } = context.world;
   if (isDryRun === true) return dryRun(context, signal);
-  const notes = await settleTarget(context, signal);
-  const result = await detectConflicts(context, signal);
-  if (result.kind !== 'done') return result;
   const isForced = execution.spec.skipPreflight === true || execution.spec.control?.skip !== undefined;
   const stopsHealthySource =
     hasTrait(plan, 'isUrgent') &&
     plan.sourceVerdict === 'Healthy' &&
     plan.move?.continues !== true &&
     fencesSource(steps);
+  const mayWait = (stopsHealthySource || hasTrait(plan, 'isOptional')) && !isForced;
+  const mismatch = mayWait && (await moverMismatch(context.point.manifest, context.target, signal));
+  if (mismatch) return { kind: 'failed', message: `nothing was changed: ${mismatch}` };
+  const notes = await settleTarget(context, signal);
+  const result = await detectConflicts(context, signal);
+  if (result.kind !== 'done') return result;
   if (result.conflicts !== undefined && stopsHealthySource && !isForced)
     return {
       kind: 'failed',

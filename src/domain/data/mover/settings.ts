@@ -7,6 +7,8 @@ export const DEFAULT_MAX_PODS = 4;
 
 export interface MoverSettings {
   readonly image: string;
+  /** Of the region's chart. */
+  readonly version?: string | undefined;
   readonly imagePullPolicy: string;
   readonly maxPods: number;
   /** For all Pods together. */
@@ -36,6 +38,7 @@ export function parseSettings(configMap: KubeObject | undefined): MoverSettings 
     ...(env.length > 0 && { env }),
     ...(imagePullSecrets.length > 0 && { imagePullSecrets }),
     image,
+    version: configMap?.metadata.labels?.['app.kubernetes.io/version'],
     imagePullPolicy: value('imagePullPolicy') ?? 'IfNotPresent',
     maxPods: Math.max(1, Number(value('maxPods')) || DEFAULT_MAX_PODS),
     bytesPerSecond: parseQuantity(value('bandwidth')),

@@ -32,6 +32,8 @@ import {
   type SecretReader,
 } from '../../../system/store/secrets.ts';
 import type { Store } from '../../../system/store/store.ts';
+import { RELEASE_SERIES } from '../../../system/version.ts';
+import type { OpenPoint } from '../../engine.ts';
 import type { CheapKeyFor, OpenRepository } from '../../points/restic-format.ts';
 import type { Transfers } from '../transfers.ts';
 import type { WaitingMovers } from '../waiting-movers.ts';
@@ -71,6 +73,17 @@ export async function settingsIn(region: Cluster, signal: AbortSignal): Promise<
   return parseSettings(
     await getOne(region, CONFIG_MAPS, { namespace: MOVER_NAMESPACE, name: MOVER_NAME }, signal),
   );
+}
+
+/** A mover refuses the tasks of another release series. @returns the cause and the fix. @throws KubeError */
+export async function moverMismatch(
+  { volumes = [] }: OpenPoint['manifest'],
+  region: Cluster,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const version = volumes.some(({ restic }) => restic) && (await settingsIn(region, signal))?.version;
+  if (!version || version.startsWith(`${RELEASE_SERIES}.`)) return undefined;
+  return `the mover in ${region.name} has version ${version}, so Antipode ${RELEASE_SERIES} cannot restore volumes there. Install the matching chart in that region`;
 }
 
 /** @returns why no mover can run in the region, with the fix. @throws KubeError, StoreError */
