@@ -130,11 +130,7 @@ describe('antipode report --download', () => {
 
   it.each([
     ['the execution is running', withStatus({ phase: 'Running' }), /has not finished/],
-    [
-      'the report was not published',
-      withStatus({ evidence: stored }),
-      /not published.*reports\/fire\.json/,
-    ],
+    ['the report was not published', withStatus({ evidence: stored }), /not published.*reports\/fire\.json/],
     [
       'the report is too large',
       withStatus({ evidence: { ...stored, message: 'it is too large' } }),
