@@ -4,6 +4,7 @@ import type { GraphRecord } from '../../../src/domain/graph/render/record.ts';
 import { Button, Toggle } from '../../parts/button.tsx';
 import { Search } from '../../parts/field.tsx';
 import { count, shortName } from '../../parts/names.ts';
+import { unitFinder } from './find-units.ts';
 import { Picture } from './picture.tsx';
 import { Reasons } from './reasons.tsx';
 import { namespaceOf, namespaceText } from './sketch.ts';
@@ -90,18 +91,3 @@ const SearchResults = ({ units, choice }: { units: readonly string[]; choice: Ch
     {units.length > MAX_SEARCH_RESULTS && <li class="quiet">and {units.length - MAX_SEARCH_RESULTS} more</li>}
   </ul>
 );
-
-/**
- * Searches units by any part of their object names, with the words in any order.
- * @returns a function that gives the IDs of the units matching all words, or undefined for an empty search
- */
-export function unitFinder({ units }: GraphRecord): (text: string) => ReadonlySet<string> | undefined {
-  const texts = units.map(({ id, objects }) => ({ id, text: [id, ...objects].join('\n').toLowerCase() }));
-  return (search) => {
-    const words = search.toLowerCase().split(/\s+/).filter(Boolean);
-    if (words.length === 0) return undefined;
-    return new Set(
-      texts.filter(({ text }) => words.every((word) => text.includes(word))).map(({ id }) => id),
-    );
-  };
-}

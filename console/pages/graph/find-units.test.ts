@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { shopRecord } from '../../../test/support/graph/render/shop.ts';
-import { unitFinder } from './graph.tsx';
+import { unitFinder } from './find-units.ts';
 
 const find = unitFinder(shopRecord);
 
