@@ -3,8 +3,9 @@
  * so most wait until the application is serving. Only `managedFields` and `resourceVersion` change.
  */
 
-import { groupOf, type KubeObject, objectKey } from '../../api/object.ts';
-import { isCustom, kindOf } from '../../domain/objects/kinds.ts';
+import { type KubeObject, objectKey } from '../../api/object.ts';
+import { workloadsOwnedBy } from '../../domain/data/operators/operator-managed.ts';
+import { kindOf } from '../../domain/objects/kinds.ts';
 import type { ResourceType } from '../../system/kube/cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { MAX_PARALLEL_REQUESTS } from '../../system/kube/requests.ts';
@@ -34,7 +35,7 @@ export async function transferEarly(
   signal: AbortSignal,
 ): Promise<void> {
   if (!['Secret', 'ConfigMap'].includes(kindOf(restored.found))) return;
-  if (!point.manifest.objects.some(({ apiVersion }) => isCustom(groupOf(apiVersion)))) return;
+  if (!point.manifest.objects.some(({ key }) => workloadsOwnedBy(key, point).length > 0)) return;
   const served = await target.serves(objectKey(restored.captured), restored.captured, signal);
   if (served.kind === 'served') await handOverOne(restored, served.type, target, signal);
 }
