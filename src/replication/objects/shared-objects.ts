@@ -3,7 +3,7 @@
  * recovery region often has its own, from another release or with other parameters, and other applications rely on
  * them. They are therefore used unchanged whenever they pass the check for their kind. Pure.
  */
-import { arrayAt, at, textAt, textsAt } from '../../api/fields.ts';
+import { arrayAt, at, textAt } from '../../api/fields.ts';
 import { type KubeObject, refOf } from '../../api/object.ts';
 import { PARKED_ANNOTATION } from '../../api/ownership.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
@@ -11,91 +11,9 @@ import { isSharedByConvention } from '../../domain/executions/ownership/scenario
 import { kindOf } from '../../domain/objects/kinds.ts';
 import type { FailureExplanation } from '../apply-outcome.ts';
 import { differingFields, MAX_LISTED_FIELDS } from './compare.ts';
-import { canonicalJson } from './digest.ts';
 import { drop, omit } from './editing.ts';
 import { normalize } from './normalize.ts';
-
-// Checks whether a role or role binding grants at least as much as another, following the API server's wildcard rules.
-// See `Covers` in k8s.io/component-helpers/auth/rbac/validation.
-
-/** The smallest permission that a rule grants: one verb on one resource or path. */
-interface Grant {
-  readonly verb: string;
-  /** The group and the resource with its subresource. Both are absent for a non-resource path. */
-  readonly group?: string;
-  readonly resource?: string;
-  /** Restricts the grant to one object. */
-  readonly name?: string;
-  readonly path?: string;
-}
-
-/** @returns a description of the first permission that `existing` lacks; undefined if it lacks none */
-function findMissingGrant(captured: KubeObject, existing: KubeObject): string | undefined {
-  // Both are aggregated roles, which collect their rules from their own cluster.
-  const [inSource, inTarget] = [captured, existing].map((role) => at(role, 'aggregationRule'));
-  if (inSource !== undefined && canonicalJson(inSource) === canonicalJson(inTarget)) return undefined;
-  const rules = arrayAt(existing, 'rules');
-  const missing = arrayAt(captured, 'rules')
-    .flatMap(grantsOf)
-    .find((grant) => !rules.some((rule) => allows(rule, grant)));
-  return missing && describe(missing);
-}
-
-function grantsOf(rule: unknown): readonly Grant[] {
-  const verbs = textsAt(rule, 'verbs');
-  const names = textsAt(rule, 'resourceNames');
-  const targets: readonly Omit<Grant, 'verb'>[] = [
-    ...textsAt(rule, 'nonResourceURLs').map((path) => ({ path })),
-    ...textsAt(rule, 'apiGroups').flatMap((group) =>
-      textsAt(rule, 'resources').flatMap((resource) =>
-        names.length === 0 ? [{ group, resource }] : names.map((name) => ({ group, resource, name })),
-      ),
-    ),
-  ];
-  return verbs.flatMap((verb) => targets.map((target) => ({ verb, ...target })));
-}
-
-function allows(rule: unknown, { verb, group, resource, name, path }: Grant): boolean {
-  if (!includesOrWildcard(textsAt(rule, 'verbs'), verb)) return false;
-  if (path !== undefined) return textsAt(rule, 'nonResourceURLs').some((url) => coversPath(url, path));
-  if (group === undefined || resource === undefined) return false;
-  const names = textsAt(rule, 'resourceNames');
-  const subresource = resource.includes('/') ? `*${resource.slice(resource.indexOf('/'))}` : resource;
-  const resources = textsAt(rule, 'resources');
-  return (
-    includesOrWildcard(textsAt(rule, 'apiGroups'), group) &&
-    (includesOrWildcard(resources, resource) || resources.includes(subresource)) &&
-    (names.length === 0 || (name !== undefined && names.includes(name)))
-  );
-}
-
-const coversPath = (url: string, path: string): boolean =>
-  url === path || (url.endsWith('*') && path.startsWith(url.slice(0, -1)));
-
-const includesOrWildcard = (list: readonly string[], item: string): boolean =>
-  list.includes(item) || list.includes('*');
-
-function describe({ verb, group, resource, name, path }: Grant): string {
-  if (path !== undefined) return `${verb} ${path}`;
-  const kind = group === '' ? resource : `${resource}.${group}`;
-  return name === undefined ? `${verb} ${kind}` : `${verb} ${kind} ${name}`;
-}
-
-/** @returns why `existing` does not bind the same role to all of `captured`'s subjects; undefined if it does */
-function findMissingBinding(captured: KubeObject, existing: KubeObject): string | undefined {
-  const [inSource, inTarget] = [captured, existing].map((item) => textAt(item, 'roleRef', 'name'));
-  if (inSource !== inTarget) return `binds ${inTarget} instead of ${inSource}`;
-  const bound = new Set(arrayAt(existing, 'subjects').map(subject));
-  const missing = arrayAt(captured, 'subjects')
-    .map(subject)
-    .find((item) => !bound.has(item));
-  return missing && `does not bind its role to ${missing}`;
-}
-
-function subject(item: unknown): string {
-  const [kind, namespace, name] = ['kind', 'namespace', 'name'].map((field) => textAt(item, field));
-  return namespace === undefined ? `${kind} ${name}` : `${kind} ${namespace}/${name}`;
-}
+import { findMissingBinding, findMissingGrant } from './role-coverage.ts';
 
 /** What the rest of a point requires of a shared object. */
 export interface SharedRequirements {
