@@ -2,6 +2,7 @@
 import type { ResourceType } from './cluster.ts';
 
 const VERBS = ['get', 'list', 'watch', 'create', 'update', 'patch', 'delete'];
+const RBAC = 'rbac.authorization.k8s.io';
 const ADMISSION = 'admissionregistration.k8s.io';
 
 const namespaced = (group: string, kind: string, resource = `${kind.toLowerCase()}s`): ResourceType => ({
@@ -40,6 +41,9 @@ export const INGRESSES = namespaced('networking.k8s.io', 'Ingress', 'ingresses')
 export const NETWORK_POLICIES = namespaced('networking.k8s.io', 'NetworkPolicy', 'networkpolicies');
 export const GATEWAYS = namespaced('gateway.networking.k8s.io', 'Gateway');
 export const STORAGE_CLASSES = clusterScoped('storage.k8s.io', 'StorageClass', 'storageclasses');
+export const ROLE_BINDINGS = namespaced(RBAC, 'RoleBinding');
+export const CLUSTER_ROLES = clusterScoped(RBAC, 'ClusterRole');
+export const CLUSTER_ROLE_BINDINGS = clusterScoped(RBAC, 'ClusterRoleBinding');
 export const LEASES = namespaced('coordination.k8s.io', 'Lease');
 export const CRDS = clusterScoped('apiextensions.k8s.io', 'CustomResourceDefinition');
 /** KubeVirt's aggregated API, which serves only subresources such as `start` and `freeze`. */

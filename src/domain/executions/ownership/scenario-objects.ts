@@ -2,12 +2,15 @@
  * The one definition of a scenario's objects: those in its namespaces, and the cluster-scoped ones that
  * `resources.include` selects. Other objects of a recovery point are dependencies, which it shares with others. Pure.
  */
+import { textAt } from '../../../api/fields.ts';
 import { type KubeObject, type ObjectRef, parseRefKey, refOf } from '../../../api/object.ts';
+import { aggregationSelectors } from '../../graph/infer/access.ts';
 import { isInfrastructureKind } from '../../graph/selection/cluster-components.ts';
 import { isSystemPermission } from '../../graph/selection/cluster-supplied.ts';
 import { patternMatcher } from '../../graph/selection/exclusion.ts';
 import { granteesOf } from '../../objects/inventory.ts';
 import { isCustom, kindOfRef } from '../../objects/kinds.ts';
+import { matches } from '../../objects/labels.ts';
 import type { PointObject } from '../../objects/point-format/point.ts';
 
 export interface Scope {
@@ -84,12 +87,35 @@ export function ownableMatcher({ include }: Pick<Scope, 'include'>): (key: strin
   };
 }
 
-/** Whether deleting an ownable object could affect applications that have not moved with the scenario. */
-export function mayServeOthers(object: KubeObject, namespaces: readonly string[]): boolean {
+/**
+ * Whether deleting an ownable object could affect applications that have not moved with the scenario.
+ * @param access the region's ClusterRoles and all its bindings, which matter only for a ClusterRole
+ */
+export function mayServeOthers(
+  object: KubeObject,
+  namespaces: readonly string[],
+  access: readonly KubeObject[],
+): boolean {
   return (
-    kindOfRef(refOf(object)) === CLUSTER_ROLE ||
     // Its controller may delete namespaces or cloud resources with it.
     (object.metadata.finalizers ?? []).length > 0 ||
-    granteesOf(object).some((account) => !namespaces.includes(account.split('/')[0] ?? ''))
+    (isClusterRole(object) ? bindingsOf(object, access) : [object])
+      .flatMap(granteesOf)
+      .some((account) => !namespaces.includes(account.split('/')[0] ?? ''))
+  );
+}
+
+export const isClusterRole = (object: KubeObject): boolean => kindOfRef(refOf(object)) === CLUSTER_ROLE;
+
+/** The bindings that grant a ClusterRole, directly or through the roles that aggregate it. */
+function bindingsOf(role: KubeObject, access: readonly KubeObject[]): readonly KubeObject[] {
+  const reached = new Map([[role.metadata.name, role]]);
+  for (const { metadata } of reached.values())
+    for (const other of access)
+      if (aggregationSelectors(other).some((selector) => matches(selector, metadata.labels ?? {})))
+        reached.set(other.metadata.name, other);
+  return access.filter(
+    (one) =>
+      textAt(one, 'roleRef', 'kind') === role.kind && reached.has(textAt(one, 'roleRef', 'name') ?? ''),
   );
 }

@@ -83,6 +83,7 @@ describe('an object that the returning application no longer has', () => {
     ['a binding of users', aBinding('a', ['ann'])],
     ["a binding of the application's ServiceAccount", aBinding('a', ['system:serviceaccount:shop:web'])],
     ['a custom resource', anObject('Tenant', 'a')],
+    ['a ClusterRole', anObject('ClusterRole', 'a')],
   ])('is deleted if it is %s, even if only its label shows that it was there', async (_, object) => {
     expect(await returnWithout(object)).toEqual({ remains: false, isNamed: false });
     expect(await returnWithout(object, {}, [])).toEqual({ remains: false, isNamed: false });
@@ -93,11 +94,38 @@ describe('an object that the returning application no longer has', () => {
     ["another scenario's", aBinding('a', ['ann'], { labels: { [SCENARIO_LABEL]: 'dr.other' } })],
     ["a binding of another application's ServiceAccount", aBinding('a', ['system:serviceaccount:ci:deploy'])],
     ['held by a finalizer', anObject('Tenant', 'a', { ...ours, finalizers: ['example.com/cloud'] })],
-    ...['Namespace', 'CustomResourceDefinition', 'StorageClass', 'ClusterIssuer', 'ClusterRole'].map(
+    ...['Namespace', 'CustomResourceDefinition', 'StorageClass', 'ClusterIssuer'].map(
       (kind): [string, KubeObject] => [`a ${kind}`, anObject(kind, 'a')],
     ),
   ])('remains and is named if it is %s', async (_, object) => {
     expect(await returnWithout(object)).toEqual({ remains: true, isNamed: true });
+  });
+
+  test.each([
+    ['a', 'ann', false],
+    ['a', 'system:serviceaccount:shop:web', false],
+    ['a', 'system:serviceaccount:ci:deploy', true],
+    ['admin', 'ann', false],
+    ['admin', 'system:serviceaccount:ci:deploy', true],
+    ['view', 'system:serviceaccount:ci:deploy', false],
+  ])('is a ClusterRole, and %s is bound to %s: it remains is %s', async (name, user, remains) => {
+    const aggregating = (role: string, from: string) => ({
+      ...anObject('ClusterRole', role, { labels: { part: role } }),
+      aggregationRule: { clusterRoleSelectors: [{ matchLabels: { part: from } }] },
+    });
+    const role = anObject('ClusterRole', 'a', { labels: { ...ours.labels, part: 'a' } });
+    const binding = { ...aBinding('b', [user], {}), roleRef: { kind: 'ClusterRole', name } };
+    const { cluster, objects } = aRegion(
+      role,
+      aggregating('edit', 'a'),
+      aggregating('admin', 'edit'),
+      binding,
+    );
+    const back = { point: pointOf([]), departed: pointOf([role]).manifest, namespaces };
+
+    const notes = await removeDeletedObjects({ cluster, scenario }, back, signal);
+
+    expect([objects.has(objectKey(role)), notes.length > 0]).toEqual([remains, remains]);
   });
 
   test('remains if the scenario no longer includes it, or excludes it', async () => {

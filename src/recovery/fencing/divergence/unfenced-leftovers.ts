@@ -10,6 +10,7 @@ import { firstFew } from '../../../domain/base/first-few.ts';
 import { fromRfc3339 } from '../../../domain/base/time.ts';
 import {
   grantsClusterAccess,
+  isClusterRole,
   mayServeOthers,
   ownableMatcher,
   scenarioKeys,
@@ -31,7 +32,13 @@ import {
   removeExactly,
   unlessForbidden,
 } from '../../../system/kube/requests.ts';
-import { LIMIT_RANGES, RESOURCE_QUOTAS } from '../../../system/kube/resource-types.ts';
+import {
+  CLUSTER_ROLE_BINDINGS,
+  CLUSTER_ROLES,
+  LIMIT_RANGES,
+  RESOURCE_QUOTAS,
+  ROLE_BINDINGS,
+} from '../../../system/kube/resource-types.ts';
 import { inParallel } from '../../../system/runtime/parallel.ts';
 import type { FenceTarget } from '../fence.ts';
 import { keysInSource } from './clear-leftovers.ts';
@@ -76,16 +83,27 @@ export async function removeDeletedObjects(
   // An absence is a deletion only if the incoming point's capture has looked for the object.
   const isOwnable = ownableMatcher(manifest);
   const live = await liveObjects(cluster, absent, signal);
+  const hasRoles = live.some(({ object }) => isClusterRole(object));
+  const access = hasRoles ? await unlessForbidden(accessIn(cluster, signal), undefined) : [];
   const kept = await inParallel(live, MAX_PARALLEL_REQUESTS, async (found) => {
     const { key, object } = found;
     if (object.metadata.deletionTimestamp !== undefined || controllerOf(object) !== undefined) return [];
-    const isRemovable = isOwnable(key) && isOurs(object, scenario) && !mayServeOthers(object, namespaces);
+    if (access === undefined && isClusterRole(object)) return [key];
+    const isRemovable =
+      isOwnable(key) && isOurs(object, scenario) && !mayServeOthers(object, namespaces, access ?? []);
     return isRemovable && (await removeAlone(cluster, found, signal)) ? [] : [key];
   });
   if (kept.flat().length === 0) return [];
   return [
     `recovery point ${manifest.name} no longer has these objects, but they remain in effect in ${cluster.name}, because others may use them or Antipode may not delete them. Delete them there if they were revoked: ${firstFew(kept.flat(), MAX_LISTED_OBJECTS)}`,
   ];
+}
+
+/** @throws KubeError */
+async function accessIn(cluster: Cluster, signal: AbortSignal): Promise<readonly KubeObject[]> {
+  const types = [CLUSTER_ROLES, CLUSTER_ROLE_BINDINGS, ROLE_BINDINGS];
+  const lists = await Promise.all(types.map((type) => cluster.list(type, {}, signal)));
+  return lists.flatMap(({ items }) => items);
 }
 
 /** Deletes the quotas and LimitRanges that an earlier move has restored, and the source no longer has. @throws KubeError */
