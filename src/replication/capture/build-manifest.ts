@@ -17,6 +17,7 @@ import type { ExcludedSince } from '../../domain/executions/protection/excluded-
 import { reportedOutside, uncopiedDataOf } from '../../domain/executions/protection/inventory.ts';
 import { podsOfCaptured, unmetNeeds } from '../../domain/executions/protection/unmet-needs.ts';
 import { fieldManagersOf } from '../../domain/graph/gitops/field-managers.ts';
+import { scalesFromZero } from '../../domain/graph/infer/scaling.ts';
 import { readinessSignalsOf } from '../../domain/graph/readiness/signals.ts';
 import { hasLabels, type Resources } from '../../domain/graph/selection/select.ts';
 import type { Graph, Inclusion, LeftOut } from '../../domain/graph/types.ts';
@@ -155,7 +156,7 @@ function leftOutOf({ leftOut, notChosen }: Collection): Pick<Draft, 'leftOut' | 
 
 function pointObject(key: string, { object }: SourceObject, why: Inclusion | undefined): PointObject {
   const choices = choicesOf(object);
-  const identity = Object.keys(choices).length > 0 ? choices : identityOf(object);
+  const identity = Object.keys(choices).length > 0 ? choices : (identityOf(object) ?? scalesFromZero(object));
   const makers = fieldManagersOf(object);
   return {
     key,

@@ -8,6 +8,7 @@ import { groupOf, type KubeObject, objectKey } from '../../api/object.ts';
 import { SCENARIO_LABEL } from '../../api/ownership.ts';
 import { tick } from '../../domain/base/time.ts';
 import { describeLostIdentity, isIdentityPending } from '../../domain/data/operators/status-identity.ts';
+import { conditionOf } from '../../domain/objects/status.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { KubeError, type KubeErrorCode } from '../../system/kube/errors.ts';
 import type { OpenPoint } from '../engine.ts';
@@ -203,3 +204,48 @@ test.each([
     expect(describeLostIdentity(unknown, live())).toContain('{"status":{"clusterId":"first"}}');
   },
 );
+
+const idle = { type: 'ScaledToZero', status: 'True' };
+const disabled = { type: 'ScalingActive', status: 'False', reason: 'ScalingDisabled' };
+
+test.each([
+  ['that was idle scales up again', [idle], 0, {}, 'True'],
+  ['that had just scaled down scales up again', [], 0, {}, 'True'],
+  ['that was idle scales up again after a failback', [idle], 0, { exists: true }, 'True'],
+  ['that was idle scales up again after a selective restore', [idle], 0, { isSelective: true }, 'True'],
+  ['that a selective restore keeps is unchanged', [idle], 0, { exists: true, isSelective: true }, undefined],
+  ['whose workload was stopped manually stays disabled', [disabled], 0, {}, undefined],
+  ['whose workload runs gets no status', [], 2, {}, undefined],
+])('an autoscaler %s', async (_, conditions, replicas, how: Record<string, boolean>, expected) => {
+  const scaleTargetRef = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'worker' };
+  const bare = anObject('HorizontalPodAutoscaler', 'shop/worker', {
+    apiVersion: 'autoscaling/v1',
+    metadata: { labels: { [SCENARIO_LABEL]: 'dr.shop' } },
+    spec: { minReplicas: 0, scaleTargetRef },
+  });
+  const key = objectKey(bare);
+  const memory = memoryCluster('eu-north', { apps: ['Deployment'], autoscaling: [bare.kind] });
+  memory.put(anObject('Deployment', 'shop/worker', { apiVersion: 'apps/v1', spec: { replicas } }));
+  if (how['exists']) memory.put(bare);
+  const point = {
+    manifest: manifestOf({ units: [key] }),
+    digest: 'sha256:m',
+    object: (wanted: string) => (wanted === key ? { ...bare, status: { conditions } } : undefined),
+  };
+  const options = {
+    conflicts: 'Report' as const,
+    ...(how['isSelective'] && { overwrites: new Set<string>() }),
+  };
+  const context = {
+    target: new Target(memory.cluster, point),
+    recreating: new Map(),
+    point,
+    scenario,
+    options,
+  };
+
+  const outcomes = await restoreObjects({ ...context, log: silent }, [key], new AbortController().signal);
+
+  expect(outcomes).toMatchObject([{ kind: 'applied' }]);
+  expect(conditionOf(memory.objects.get(key), 'ScaledToZero')?.status).toBe(expected);
+});

@@ -20,6 +20,7 @@ import type { ApplyOutcome } from '../apply-outcome.ts';
 import { writePrerequisites } from '../objects/object-order.ts';
 import { applyStatus } from './apply-status.ts';
 import { blockerFromError, describeDeniedPermission, notServed, OBJECT_REFUSALS } from './blockers.ts';
+import { resumeIdleAutoscaler } from './idle-autoscaler.ts';
 import { startIfManual } from './kubevirt.ts';
 import { restoreObject, withNote } from './object.ts';
 import type { RestoreContext } from './sessions.ts';
@@ -69,6 +70,7 @@ async function restoreOne(replay: RestoreContext, key: string, signal: AbortSign
   const outcome = await restoreIdentity(replay, captured, written, signal);
   if (outcome.kind !== 'applied') return outcome;
   await transferEarly({ found: outcome.object, captured }, replay, signal);
+  await resumeIdleAutoscaler(replay, captured, outcome.object, signal);
   replay.operatorTimers?.begin(key);
   const object = await startIfManual(replay, key, outcome.object, signal);
   return adoptEarlier(replay, key, { ...outcome, object }, signal);

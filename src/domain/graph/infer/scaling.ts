@@ -1,9 +1,21 @@
 /** Rules for autoscalers and PodDisruptionBudgets, which come after the workloads that they target. */
 
 import { at, textAt } from '../../../api/fields.ts';
-import { groupOf } from '../../../api/object.ts';
+import { groupOf, type KubeObject } from '../../../api/object.ts';
+import { kindOf } from '../../objects/kinds.ts';
 import { selectorAt } from '../../objects/labels.ts';
+import { conditionOf } from '../../objects/status.ts';
 import { defineRule, inSameNamespace, type Rule, referenceByKey } from './rule.ts';
+
+/**
+ * Whether an autoscaler would start its workload from zero replicas, which it does not after a manual stop. Its status
+ * is written after it has scaled down, so `ScaledToZero` alone could be missing from a capture.
+ */
+export const scalesFromZero = (object: KubeObject): boolean =>
+  kindOf(object) === 'HorizontalPodAutoscaler.autoscaling' &&
+  (conditionOf(object, 'ScaledToZero')?.status === 'True' ||
+    (at(object, 'spec', 'minReplicas') === 0 &&
+      conditionOf(object, 'ScalingActive')?.reason !== 'ScalingDisabled'));
 
 export const scalingRules: readonly Rule[] = [
   defineRule('scale-target', ['HorizontalPodAutoscaler.autoscaling'], {

@@ -73,7 +73,8 @@ export const pointObject = z.object({
     .optional(),
   /**
    * The digest of what `digest` excludes and a restore writes, so that a change causes a new point: the identity in its
-   * status (domain/data/operators/status-identity.ts), or its choices (replication/objects/choices.ts).
+   * status (domain/data/operators/status-identity.ts), its choices (replication/objects/choices.ts), or whether an
+   * autoscaler scales up from zero.
    */
   identity: z.string().optional(),
   /** The field managers that wrote it, excluding status writers. Absent in format 1. */
