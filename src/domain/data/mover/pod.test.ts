@@ -3,6 +3,7 @@ import { anObject } from '../../../../test/support/objects.ts';
 import { arrayAt, at } from '../../../api/fields.ts';
 import { moverPod, type PodRequest, podState, seLinuxLevelOf } from './pod.ts';
 import { parseSettings } from './settings.ts';
+import { placementBeside } from './waiting.ts';
 
 function podWith(request: Partial<PodRequest>, values: object = {}) {
   const settings = parseSettings({
@@ -81,4 +82,23 @@ test.each([
 
   expect(state).toMatchObject({ kind: 'ended', result: { reason: 'Interrupted' } });
   expect(String(at(state, 'result', 'detail')).includes('100m')).toBe(isNamed);
+});
+
+test.each([
+  [{}, 'Recursive'],
+  [{ seLinuxOptions: { level: 's0:c1,c2' }, seLinuxChangePolicy: 'Recursive' }, 'Recursive'],
+  [{ seLinuxOptions: { level: 's0:c1,c2' } }, undefined],
+])('a mover mounts with an SELinux context only if the Pod beside it does: %j', (securityContext, policy) => {
+  const user = anObject('Pod', 'shop/db-0', { spec: { securityContext } });
+  const placement = placementBeside({ claim: anObject('PersistentVolumeClaim', 'shop/data'), user });
+
+  const pod = podWith({ volume: { claim: 'alias', readOnly: true, isSourceReadOnly: true }, ...placement });
+
+  expect(at(pod, 'spec', 'securityContext', 'seLinuxChangePolicy')).toBe(policy);
+});
+
+test('an autoscaler that honours the spread adds one node for as many movers as run at once', () => {
+  expect(podWith({}, { maxPods: '6' })).toMatchObject({
+    spec: { topologySpreadConstraints: [{ maxSkew: 6 }] },
+  });
 });

@@ -45,9 +45,11 @@ const NO_SIDECARS = {
 };
 export const OPT_OUT_ANNOTATIONS = { ...NO_SIDECARS, ...EVICTION.avoided };
 
-/** All Pods of the namespace are movers, and each prefers the node with the fewest. */
+/**
+ * All Pods of the namespace are movers, and each prefers the node with the fewest. Karpenter honours this when it adds
+ * nodes, so with a `maxSkew` of 1 each pending mover would get its own.
+ */
 const SPREAD = {
-  maxSkew: 1,
   topologyKey: 'kubernetes.io/hostname',
   whenUnsatisfiable: 'ScheduleAnyway',
   labelSelector: { matchExpressions: [{ key: PURPOSE_LABEL, operator: 'Exists' }] },
@@ -76,6 +78,7 @@ export interface PodRequest {
   readonly scheduling?: Fields;
   /** That of the application, if it has a fixed one. */
   readonly seLinuxLevel?: string | undefined;
+  readonly seLinuxChangePolicy?: 'Recursive' | undefined;
   /** restic writes it into its locks. */
   readonly hostname?: string;
   /** Azure injects a workload identity only into Pods that ask for it. */
@@ -87,7 +90,7 @@ const MAKE_ROOM = `make room on the node for a Pod that requests ${REQUESTS.cpu}
 
 export function moverPod(request: PodRequest, settings: MoverSettings, taskSecret: string): KubeObject {
   const { name, marks, volume, seed, hostname, use = 'Mount', trackingAudience: audience } = request;
-  const { waiting, moreClaims = [] } = request;
+  const { waiting, moreClaims = [], seLinuxChangePolicy } = request;
   const { ephemeralStorage, env, imagePullSecrets } = settings;
   const { priorityClassName } = waiting ?? settings;
   // The tasks for its volumes may run at the same time.
@@ -190,7 +193,7 @@ export function moverPod(request: PodRequest, settings: MoverSettings, taskSecre
       nodeSelector: { 'kubernetes.io/os': 'linux', ...fieldsAt(request.scheduling, 'nodeSelector') },
       ...(hostname !== undefined && { hostname }),
       ...(priorityClassName !== undefined && { priorityClassName }),
-      topologySpreadConstraints: [SPREAD],
+      topologySpreadConstraints: [{ ...SPREAD, maxSkew: settings.maxPods }],
       restartPolicy: 'Never',
       serviceAccountName: MOVER_NAME,
       ...(imagePullSecrets && { imagePullSecrets }),
@@ -200,6 +203,8 @@ export function moverPod(request: PodRequest, settings: MoverSettings, taskSecre
       // With fsGroup the kubelet would change the owners of the application's files.
       securityContext: {
         ...(volume !== undefined && { seLinuxOptions: { level: request.seLinuxLevel ?? ALL_CATEGORIES } }),
+        // An API server that lacks this field drops it.
+        ...(seLinuxChangePolicy && { seLinuxChangePolicy }),
         runAsUser: 0,
         runAsGroup: 0,
         seccompProfile: { type: 'RuntimeDefault' },
@@ -232,6 +237,19 @@ export function seLinuxLevelOf(podSpec: unknown, claim: string): string | undefi
   return [...containers, podSpec]
     .map((part) => textAt(part, 'securityContext', 'seLinuxOptions', 'level'))
     .find(Boolean);
+}
+
+export type SeLinuxSettings = Pick<PodRequest, 'seLinuxLevel' | 'seLinuxChangePolicy'>;
+
+/**
+ * The kubelet mounts a volume with an SELinux context if the Pod has a fixed level and does not opt out. It starts no
+ * second Pod on that volume with another context, or with none, so a mover beside a Pod must make the same choice.
+ */
+export function seLinuxBeside(podSpec: unknown, claim: string): SeLinuxSettings {
+  const seLinuxLevel = seLinuxLevelOf(podSpec, claim);
+  const hasContext =
+    seLinuxLevel !== undefined && textAt(podSpec, 'securityContext', 'seLinuxChangePolicy') !== 'Recursive';
+  return { seLinuxLevel, seLinuxChangePolicy: hasContext ? undefined : 'Recursive' };
 }
 
 export const taskSecretOf = (pod: KubeObject): string =>

@@ -6,7 +6,7 @@ import { z } from 'zod';
 import { arrayAt, at, parseJson, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { type Millis, minutes, seconds } from '../../base/time.ts';
-import { type PodRequest, seLinuxLevelOf } from './pod.ts';
+import { type PodRequest, type SeLinuxSettings, seLinuxBeside } from './pod.ts';
 import { failure, type MoverResult, moverProgress, moverResult } from './task.ts';
 
 /** Why another task is expected. */
@@ -61,12 +61,12 @@ export interface ReadVolume {
 export const placementBeside = ({
   claim,
   user,
-}: Pick<ReadVolume, 'claim' | 'user'>): Pick<PodRequest, 'scheduling' | 'seLinuxLevel'> => ({
+}: Pick<ReadVolume, 'claim' | 'user'>): Pick<PodRequest, 'scheduling'> & SeLinuxSettings => ({
   scheduling: {
     nodeName: textAt(user, 'spec', 'nodeName'),
     tolerations: arrayAt(user, 'spec', 'tolerations'),
   },
-  seLinuxLevel: seLinuxLevelOf(at(user, 'spec'), claim.metadata.name),
+  ...seLinuxBeside(at(user, 'spec'), claim.metadata.name),
 });
 
 /** The mover is replaced whenever one of the applications leaves. */

@@ -3,7 +3,7 @@
 import { arrayAt, at, textAt } from '../../../api/fields.ts';
 import { objectKey, parseRefKey } from '../../../api/object.ts';
 import { distinctName } from '../../../api/ownership.ts';
-import { explainFailure, seLinuxLevelOf } from '../../../domain/data/mover/pod.ts';
+import { explainFailure, seLinuxBeside } from '../../../domain/data/mover/pod.ts';
 import { snapshotTimeoutOf } from '../../../domain/data/volumes/snapshots.ts';
 import { MOVER_NAMESPACE } from '../../../domain/objects/own-names.ts';
 import { getOne, listOf } from '../../../system/kube/requests.ts';
@@ -94,7 +94,7 @@ async function start(
       marks,
       volume: { claim: name, readOnly: true, isSourceReadOnly: true },
       scheduling: { nodeName: textAt(spec, 'nodeName'), tolerations: arrayAt(spec, 'tolerations') },
-      seLinuxLevel: seLinuxLevelOf(spec, pvc),
+      ...seLinuxBeside(spec, pvc),
     },
     repository,
     operation: { kind: 'CheckSqlite' as const, paths: pathsOn(key, request) },

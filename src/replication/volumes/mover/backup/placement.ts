@@ -1,7 +1,7 @@
 /** Chooses the node of the mover Pod that reads a volume, and notices when that choice no longer holds. */
 import { arrayAt, at, type Fields, textAt } from '../../../../api/fields.ts';
 import { type KubeObject } from '../../../../api/object.ts';
-import { type PodRequest, seLinuxLevelOf } from '../../../../domain/data/mover/pod.ts';
+import { type PodRequest, type SeLinuxSettings, seLinuxLevelOf } from '../../../../domain/data/mover/pod.ts';
 import { isUnpinnedHostPath, nodeWithFiles, podToFollow } from '../../../../domain/data/mover/source-node.ts';
 import { placementBeside } from '../../../../domain/data/mover/waiting.ts';
 import { waitsForConsumer } from '../../../../domain/data/volumes/provisioning.ts';
@@ -31,7 +31,7 @@ export interface VolumeInUse {
   readonly lastNode: string | undefined;
 }
 
-export type Placement = Pick<PodRequest, 'scheduling' | 'seLinuxLevel'> & Pick<Watching, 'guard'>;
+export type Placement = Pick<PodRequest, 'scheduling'> & SeLinuxSettings & Pick<Watching, 'guard'>;
 
 /**
  * @param onUse called when a Pod is seen on a PVC that was unused. It returns why the copy must end, if it must.
