@@ -154,3 +154,25 @@ test.for([
 
   expect(onTaintedNodes({ tolerations: [] }, undefined, [node])).toEqual({ tolerations });
 });
+
+test.each([
+  ['a flag', 'disk-type.gke.io/pd-ssd', 'true', ['true'], false],
+  ['a compute type', 'eks.amazonaws.com/compute-type', 'auto', ['auto'], false],
+  ['a value that nodes share', 'example.com/pool', 'fast', ['fast', 'fast'], false],
+  ['a value of one node', 'example.com/node', 'n0', ['n0', 'n1'], true],
+  ['a flag that no node has', 'disk-type.gke.io/pd-ssd', 'true', ['false'], true],
+])('a disk with %s beside a zone that has no node', (_, key, value, ofNodes, expected) => {
+  const zone = 'topology.kubernetes.io/zone';
+  const all = ofNodes.map((one, index) =>
+    anObject('Node', `n${index}`, { metadata: { labels: { [zone]: 'a', [key]: one } } }),
+  );
+  const matchExpressions = [
+    { key: zone, operator: 'In', values: ['b'] },
+    { key, operator: 'In', values: [value] },
+  ];
+  const disk = anObject('PersistentVolume', 'disk', {
+    spec: { nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions }] } } },
+  });
+
+  expect(isMisplaced(disk, {}, all, true)).toBe(expected);
+});

@@ -120,29 +120,50 @@ export function nodesReaching(volume: KubeObject, nodes: readonly KubeObject[]):
 
 export const isTiedToNodes = (volume: KubeObject): boolean => termsOf(volume).length > 0;
 
-type Area = Readonly<Record<string, string>>;
+type Place = Readonly<Record<string, string>>;
 
-/** Drivers have their own keys for the same zones, such as `topology.gke.io/zone`. Any other key may name one node. */
+/** A zone or region in which a volume is reached by all nodes that match the expressions in `classes`. */
+interface Area {
+  readonly place: Place;
+  readonly classes: readonly unknown[];
+}
+
+/** Drivers have their own keys for the same zones, such as `topology.gke.io/zone`. */
 const levelOf = (key: string): string | undefined => /(?:^|\/)(zone|region|location)$/.exec(key)?.[1];
+const levelIn = (expression: unknown): string | undefined => levelOf(textAt(expression, 'key') ?? '');
 
-/** The zones or regions in which any node reaches the volume. */
-const areasOf = (volume: KubeObject): readonly Area[] =>
-  termsOf(volume)
-    .filter((term) => arrayAt(term, 'matchFields').length === 0)
-    .flatMap((term) => arrayAt(term, 'matchExpressions').reduce<readonly Area[]>(narrowed, [{}]));
+/**
+ * Whether an expression selects a class of nodes, such as those that support a disk type, and not single nodes.
+ * Two nodes with one value show that. An idle cluster may not have two, so flags and compute types count too.
+ */
+function isNodeClass(expression: unknown, nodes: readonly KubeObject[]): boolean {
+  const key = textAt(expression, 'key') ?? '';
+  const isShared = (value: unknown): boolean =>
+    value === 'true' || nodes.filter(({ metadata }) => metadata.labels?.[key] === value).length > 1;
+  return key.endsWith('/compute-type') || arrayAt(expression, 'values').some(isShared);
+}
 
-function narrowed(areas: readonly Area[], expression: unknown): readonly Area[] {
-  const level = levelOf(textAt(expression, 'key') ?? '');
-  if (level === undefined || textAt(expression, 'operator') !== 'In') return [];
-  return areas.flatMap((area) =>
-    arrayAt(expression, 'values').map((value) => ({ ...area, [level]: String(value) })),
+const areasOf = (volume: KubeObject, nodes: readonly KubeObject[]): readonly Area[] =>
+  termsOf(volume).flatMap((term) => {
+    const expressions = arrayAt(term, 'matchExpressions');
+    const levels = expressions.filter((one) => levelIn(one) !== undefined);
+    const classes = expressions.filter((one) => levelIn(one) === undefined);
+    if (levels.length === 0 || arrayAt(term, 'matchFields').length > 0) return [];
+    if (!classes.every((one) => isNodeClass(one, nodes))) return [];
+    return levels.reduce<readonly Place[]>(narrowed, [{}]).map((place) => ({ place, classes }));
+  });
+
+function narrowed(places: readonly Place[], expression: unknown): readonly Place[] {
+  if (textAt(expression, 'operator') !== 'In') return [];
+  return places.flatMap((place) =>
+    arrayAt(expression, 'values').map((value) => ({ ...place, [levelIn(expression) ?? '']: String(value) })),
   );
 }
 
 /** The node that an autoscaler would add in an area, modelled on an existing one. */
-function addedIn(area: Area, node: KubeObject): KubeObject {
+function addedIn({ place }: Area, node: KubeObject): KubeObject {
   const labels = Object.entries(node.metadata.labels ?? {}).map(
-    ([key, value]) => [key, area[levelOf(key) ?? ''] ?? value] as const,
+    ([key, value]) => [key, place[levelOf(key) ?? ''] ?? value] as const,
   );
   return {
     ...node,
@@ -159,11 +180,14 @@ export function isMisplaced(
 ): boolean {
   if (nodesFor(pod, reachAmong(nodes)(volume)).length > 0) return false;
   const usable = nodesFor(pod, nodes);
-  return (
-    usable.length > 0 &&
-    (!isAutoscaled ||
-      !areasOf(volume).some((area) => usable.some((node) => allows(pod, addedIn(area, node), []))))
-  );
+  const canGrowIn = (area: Area): boolean => {
+    const ofClass = narrowedTo(
+      pod,
+      area.classes.map((one) => [{ matchExpressions: [one] }]),
+    );
+    return usable.some((node) => allows(ofClass, addedIn(area, node), []));
+  };
+  return usable.length > 0 && (!isAutoscaled || !areasOf(volume, nodes).some(canGrowIn));
 }
 
 /** Each replica of a large StatefulSet asks this about every other one. */
@@ -317,11 +341,12 @@ function domainsOf(
     const volume = volumes.get(tie.claim);
     if (volume === undefined || isSibling(tie) || !isTiedToNodes(volume)) return [];
     // A zonal disk occupies no host, and Karpenter adds no node for a Pod whose affinity names one.
-    const isZonal = tie.key === HOST_LABEL && areasOf(volume).length > 0;
+    const areas = areasOf(volume, nodes);
+    const isZonal = tie.key === HOST_LABEL && areas.length > 0;
     const key = isZonal ? ZONE_LABEL : tie.key;
     const ofNodes = reachAmong(nodes)(volume).map(({ metadata }) => metadata.labels?.[key]);
     const [value, ...others] = new Set(
-      ofNodes.length > 0 ? ofNodes : areasOf(volume).map((area) => area[levelOf(key) ?? '']),
+      ofNodes.length > 0 ? ofNodes : areas.map(({ place }) => place[levelOf(key) ?? '']),
     );
     const strength = isZonal && tie.strength === 'Required' ? 'IfPossible' : tie.strength;
     return value === undefined || others.length > 0 ? [] : [{ ...tie, key, strength, value }];
