@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { manualClock } from '../../test/support/manual-clock.ts';
 import { moverTask } from '../domain/data/mover/task.ts';
-import { createRestic, refusalCounter } from './restic.ts';
+import { createRestic, flagsOf, refusalCounter } from './restic.ts';
 
 const RACE =
   'unable to open cache: readVersion: readVersion: strconv.ParseUint: parsing "": invalid syntax\nits\nstack\ntrace';
@@ -58,4 +58,22 @@ test('a server that refuses many files once is only busy', () => {
   const count = refusalCounter();
 
   for (let file = 0; file < 20; file += 1) expect(count(retry('Slow down', `data/${file}`))).toBeUndefined();
+});
+
+test.each([
+  ['https://s3.eu-west-1.amazonaws.com', 'IPv4', true],
+  ['https://s3.cn-north-1.amazonaws.com.cn', 'IPv4', true],
+  ['https://s3.eu-west-1.amazonaws.com', 'IPv6', false],
+  ['https://s3.dualstack.eu-west-1.amazonaws.com', 'IPv4', false],
+  ['https://minio.example.com', 'IPv4', false],
+])('restic keeps the host %s in a Pod with %s: %s', (server, family, isKept) => {
+  const connection = { url: `s3:${server}/bucket/repository`, password: '' };
+  const addresses = [
+    { family: 'IPv4', internal: true },
+    { family, internal: false },
+  ];
+
+  const flags = flagsOf({ connection }, '', () => ({ eth0: addresses }));
+
+  expect(flags.includes('--option=s3.disable-dualstack=true')).toBe(isKept);
 });

@@ -2,6 +2,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
+import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { type Fields, isFields, numberAt, parseJson, textAt } from '../api/fields.ts';
@@ -235,12 +236,24 @@ export function environmentOf(
   };
 }
 
+type Interfaces = () => NodeJS.Dict<readonly { readonly family: string; readonly internal: boolean }[]>;
+
+/**
+ * restic replaces an AWS host name with its dual-stack name, which a VPC endpoint or a proxy may not allow although the
+ * operator reaches the bucket. Only a Pod without IPv4 needs that name.
+ */
+const keepsAwsHost = (url: string, interfaces: Interfaces): boolean =>
+  /^s3:https?:\/\/(?![^/]*dualstack)[^/]+\.amazonaws\.com(\.cn)?[:/]/.test(url) &&
+  Object.values(interfaces()).some((all) => all?.some((one) => one.family === 'IPv4' && !one.internal));
+
 export function flagsOf(
   { connection, bytesPerSecond }: Pick<MoverTask, 'connection' | 'bytesPerSecond'>,
   scratch: string,
+  interfaces: Interfaces = networkInterfaces,
 ): readonly string[] {
   const { isPathStyle, caCertificate } = connection;
   const flags = isPathStyle === true ? ['--option=s3.bucket-lookup=path'] : [];
+  if (keepsAwsHost(connection.url, interfaces)) flags.push('--option=s3.disable-dualstack=true');
   if (caCertificate !== undefined) {
     writeFileSync(join(scratch, 'ca.crt'), caCertificate);
     flags.push(`--cacert=${join(scratch, 'ca.crt')}`);
