@@ -98,6 +98,28 @@ describe('before an object is updated', () => {
     ]);
   });
 
+  test.each(['kubectl-patch', 'an-operator'])(
+    'Antipode reclaims the fields of %s, which the newer point lacks',
+    (manager) => {
+      const since = (object: KubeObject): KubeObject => ({
+        ...object,
+        metadata: { ...object.metadata, creationTimestamp: '2025-06-01T00:00:00Z' },
+      });
+      const [user, patch] = [
+        entry('kubectl', 'Apply', spec('template')),
+        entry(manager, 'Update', spec('paused')),
+      ];
+      const transferred =
+        transferredManagedFields(since(web(created)), compactObject(web(user, patch))) ?? [];
+
+      expect(reclaimedManagedFields(since(web(...transferred)), compactObject(web(user)))).toContainEqual(
+        entry('antipode', 'Apply', { ...marks, ...spec('paused') }),
+      );
+      // The same entry stays if it was written in this cluster.
+      expect(reclaimedManagedFields(since(web(user, patch, ours)), compactObject(web(user)))).toBeUndefined();
+    },
+  );
+
   test('fields written by controllers in the cluster stay with them', () => {
     const note = (name: string) =>
       entry('kube-controller-manager', 'Update', {

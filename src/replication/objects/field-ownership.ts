@@ -3,9 +3,10 @@
  * next deployment would hit conflicts or fail to remove fields. The fields are therefore transferred to their managers
  * in the source, and Antipode keeps only its own labels and annotations. Pure.
  */
-import { type Fields, fieldsAt } from '../../api/fields.ts';
+import { type Fields, fieldsAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { FIELD_MANAGER } from '../../api/ownership.ts';
+import { fromRfc3339, instant, seconds, toRfc3339 } from '../../domain/base/time.ts';
 import { isUserManager } from '../../domain/graph/gitops/field-managers.ts';
 import { type ManagedFieldsEntry, managedFieldsEntries } from './managed-fields.ts';
 
@@ -64,6 +65,7 @@ export function transferredManagedFields(
   if (isEmpty(transferable)) return undefined;
   const transferred = managedFieldsEntries(captured)
     .filter(({ manager }) => manager !== FIELD_MANAGER)
+    .map((entry) => datedBefore(entry, live))
     // Field paths can differ between API versions, so entries for another version are kept whole.
     .map((entry) =>
       entry['apiVersion'] === first['apiVersion']
@@ -92,10 +94,11 @@ export function reclaimedManagedFields(
   const desiredFields = desired === undefined ? new Map<string, Fields>() : userFields(desired);
   const others = entries
     .filter((entry) => !isOurs(entry))
-    .map((entry) => ({
-      entry,
-      gone: subtractFields(entry.fieldsV1, desiredFields.get(idOf(entry)) ?? entry.fieldsV1),
-    }));
+    .map((entry) => {
+      // The fields of a manager that the point lacks are gone from the source, unless it has written them here.
+      const unlisted = desired !== undefined && isTransferred(entry, live) ? {} : entry.fieldsV1;
+      return { entry, gone: subtractFields(entry.fieldsV1, desiredFields.get(idOf(entry)) ?? unlisted) };
+    });
   const isApplied = ours.every(({ operation }) => operation === 'Apply');
   if (isApplied && others.every(({ gone }) => isEmpty(gone))) return undefined;
   const taken = others.reduce<Fields>((all, { gone }) => unionFields(all, gone), union(ours));
@@ -106,6 +109,18 @@ export function reclaimedManagedFields(
   return [...left, { ...first, operation: 'Apply', fieldsV1: taken }].filter(
     ({ fieldsV1 }) => !isEmpty(fieldsV1),
   );
+}
+
+/** An entry that is older than its object comes from the source. A write in this cluster renews its time. */
+const isTransferred = (entry: ManagedFieldsEntry, { metadata }: KubeObject): boolean =>
+  entry['subresource'] === undefined &&
+  Date.parse(textAt(entry, 'time') ?? '') < Date.parse(metadata.creationTimestamp ?? '');
+
+/** The source may have written an entry after the copy was created, as for a standby. */
+function datedBefore(entry: ManagedFieldsEntry, live: KubeObject): ManagedFieldsEntry {
+  const created = fromRfc3339(live.metadata.creationTimestamp ?? '');
+  if (created === undefined || isTransferred(entry, live)) return entry;
+  return { ...entry, time: toRfc3339(instant(created - seconds(1))) };
 }
 
 /** Returns the user-managed fields by entry. Fields that controllers write are not part of the desired state. */

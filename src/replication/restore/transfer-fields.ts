@@ -4,6 +4,7 @@
  */
 
 import { type KubeObject, objectKey } from '../../api/object.ts';
+import { memoize } from '../../domain/base/memoize.ts';
 import { workloadsOwnedBy } from '../../domain/data/operators/operator-managed.ts';
 import { kindOf } from '../../domain/objects/kinds.ts';
 import type { ResourceType } from '../../system/kube/cluster.ts';
@@ -25,6 +26,10 @@ interface Restored {
   readonly captured: KubeObject;
 }
 
+const hasOperatedWorkloads = memoize((point: RestoreContext['point']) =>
+  point.manifest.objects.some(({ key }) => workloadsOwnedBy(key, point).length > 0),
+);
+
 /**
  * Transfers the fields of a Secret or ConfigMap as soon as it is restored. An operator may put its resourceVersion in
  * a Pod template, so a later write would restart the application. @throws KubeError
@@ -35,7 +40,7 @@ export async function transferEarly(
   signal: AbortSignal,
 ): Promise<void> {
   if (!['Secret', 'ConfigMap'].includes(kindOf(restored.found))) return;
-  if (!point.manifest.objects.some(({ key }) => workloadsOwnedBy(key, point).length > 0)) return;
+  if (!hasOperatedWorkloads(point)) return;
   const served = await target.serves(objectKey(restored.captured), restored.captured, signal);
   if (served.kind === 'served') await handOverOne(restored, served.type, target, signal);
 }
