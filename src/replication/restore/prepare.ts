@@ -17,6 +17,7 @@ import { DATA_ANNOTATION, NOT_MOVED_ANNOTATION } from '../../domain/data/volumes
 import type { PointManifest } from '../../domain/objects/point-format/point.ts';
 import { withChoices } from '../objects/choices.ts';
 import { objectDigest } from '../objects/digest.ts';
+import { withoutKeys } from '../objects/editing.ts';
 import { managedFieldsEntries } from '../objects/managed-fields.ts';
 
 /** An owner with its uid in the target. */
@@ -104,12 +105,32 @@ export function withDesiredDigest(object: KubeObject): KubeObject {
   return { ...object, metadata: { ...object.metadata, ...recorded } };
 }
 
+/**
+ * For a custom resource whose operator may copy its annotations into a Pod template, where each change restarts the
+ * Pods. A copy keeps the annotations that are the same in every move, and the original gets none.
+ */
+export function withLastingMarks(
+  { metadata, ...object }: KubeObject,
+  captured: KubeObject,
+  existing: KubeObject | undefined,
+): KubeObject {
+  const uid = existing?.metadata.uid;
+  const isOriginal =
+    existing !== undefined &&
+    uid !== undefined &&
+    annotationOf(existing, SOURCE_UID_ANNOTATION) === undefined &&
+    [captured.metadata.uid, annotationOf(captured, SOURCE_UID_ANNOTATION)].includes(uid);
+  const added = isOriginal ? [SOURCE_UID_ANNOTATION, DESIRED_DIGEST_ANNOTATION] : [];
+  const annotations = withoutKeys(metadata.annotations, [RECOVERY_POINT_ANNOTATION, ...added]) ?? {};
+  return { ...object, metadata: { ...metadata, annotations } };
+}
+
 /** A standby object never matches, because it must be activated. @param wanted includes its digest annotation */
 export function isAsDesired(existing: KubeObject, wanted: KubeObject): boolean {
   if (isStandby(existing)) return false;
   const recorded = annotationOf(existing, DESIRED_DIGEST_ANNOTATION);
   if (recorded !== undefined) return recorded === annotationOf(wanted, DESIRED_DIGEST_ANNOTATION);
-  // The object was written by the first release, or its annotations had no room for the digest.
+  // The object was written by the first release, is an operator's original, or its annotations had no room for the digest.
   return (
     annotationOf(existing, RECOVERY_POINT_ANNOTATION) === annotationOf(wanted, RECOVERY_POINT_ANNOTATION) &&
     objectDigest(existing) === objectDigest(wanted)

@@ -7,6 +7,7 @@ import { type KubeObject, objectKey } from '../../api/object.ts';
 import { isOurs } from '../../api/ownership.ts';
 import {
   isIdentityPending,
+  needsNoMark,
   requiresIdentity,
   restoredStatus,
   resumingAnnotations,
@@ -107,7 +108,9 @@ async function restoreIdentity(
 ): Promise<ApplyOutcome> {
   if (outcome.kind !== 'applied') return outcome;
   const live = outcome.object;
-  if (!isIdentityPending(live) || !isOurs(live, scenario)) return outcome;
+  const restored = { key: objectKey(captured), captured, existing: live, point };
+  const isDue = isIdentityPending(live) || needsNoMark(restored, scenario.adoption !== undefined);
+  if (!isDue || !isOurs(live, scenario)) return outcome;
   const type = await cluster.typeFor(live, signal);
   if (type === undefined) return notServed(objectKey(live), live.apiVersion, cluster.name);
   const { namespace } = live.metadata;

@@ -8,16 +8,10 @@
  */
 import { definedFields, fieldsAt, isFields, numberAt, pick } from '../../api/fields.ts';
 import { groupOf, type KubeObject, type OwnerReference } from '../../api/object.ts';
-import {
-  FIELD_MANAGER,
-  isOurs,
-  RECOVERY_POINT_ANNOTATION,
-  SCENARIO_LABEL,
-  scenarioLabel,
-} from '../../api/ownership.ts';
+import { FIELD_MANAGER, isOurs, SCENARIO_LABEL, scenarioLabel } from '../../api/ownership.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
 import { workloadsOwnedBy } from '../../domain/data/operators/operator-managed.ts';
-import { withPendingIdentity } from '../../domain/data/operators/status-identity.ts';
+import { needsNoMark, withPendingIdentity } from '../../domain/data/operators/status-identity.ts';
 import { STANDBY_ANNOTATION } from '../../domain/data/standby/annotation.ts';
 import { revert } from '../../domain/data/standby/inert.ts';
 import { isCustom } from '../../domain/objects/kinds.ts';
@@ -41,6 +35,7 @@ import {
   prepare,
   withDataNotes,
   withDesiredDigest,
+  withLastingMarks,
   withLiveReplicas,
 } from './prepare.ts';
 import { deleteForRecreate } from './recreate.ts';
@@ -195,12 +190,6 @@ async function overwrite(
   }
 }
 
-/** An operator may copy its resource's annotations into a Pod template, where each new name would restart the Pods. */
-function withoutPointName({ metadata, ...object }: KubeObject): KubeObject {
-  const { [RECOVERY_POINT_ANNOTATION]: _name, ...annotations } = metadata.annotations ?? {};
-  return { ...object, metadata: { ...metadata, annotations } };
-}
-
 async function prepared(
   { target, scenario, point, volumes }: RestoreContext,
   { key, captured }: DesiredObject,
@@ -212,8 +201,12 @@ async function prepared(
   const plan = prepare(captured, owners, scenario, point.manifest, isSourceRegion);
   const placed = await volumes?.placed(key, plan.object, existing, signal);
   const marked = withDesiredDigest(placed?.object ?? plan.object);
-  const wanted = workloadsOwnedBy(key, point).length > 0 ? withoutPointName(marked) : marked;
-  const object = withPendingIdentity(wanted, { key, captured, existing, point });
+  const wanted =
+    workloadsOwnedBy(key, point).length > 0 ? withLastingMarks(marked, captured, existing) : marked;
+  const restored = { key, captured, existing, point };
+  const object = needsNoMark(restored, scenario.adoption !== undefined)
+    ? wanted
+    : withPendingIdentity(wanted, restored);
   return { ...plan, ...placed, object };
 }
 

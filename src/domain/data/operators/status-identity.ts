@@ -62,6 +62,17 @@ export function withPendingIdentity(wanted: KubeObject, restored: Restored): Kub
   return { ...wanted, metadata: { ...wanted.metadata, annotations } };
 }
 
+/**
+ * An unknown operator cannot be paused, and could copy the mark into a Pod template. A move does without it: the
+ * identity belongs to the volumes that the move restores, so every attempt writes it if it differs.
+ */
+export const needsNoMark = (restored: Restored, isMove: boolean): boolean =>
+  isMove &&
+  !requiresIdentity(restored.captured) &&
+  !isStandby(restored.captured) &&
+  lostFields(restored.captured, restored.existing).length > 0 &&
+  hasVolumeData(restored);
+
 function isPaused(object: KubeObject): boolean {
   const pause = STATUS_IDENTITIES.get(kindOf(object))?.pausedBy;
   return pause !== undefined && object.metadata.annotations?.[pause.key] === pause.value;
