@@ -4,6 +4,7 @@ import { plannedMove } from '../../../../test/support/moves.ts';
 import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import type { Verdict } from '../../../api/v1alpha1/region-health.ts';
 import { fromRfc3339, instant } from '../../base/time.ts';
+import type { PointVolume } from '../../objects/point-format/point.ts';
 import type { ExecutionPlan } from '../../records/journal/plan-kind.ts';
 import { regionFactsOf } from '../admission/admission-facts.ts';
 import { measuredDurations } from '../feasibility/durations.ts';
@@ -129,6 +130,25 @@ describe('reportOf', () => {
       expect(reportOf({ ...moved, passedFences: ['to'] }).lost).toBe('nothing');
       expect(rollbackReport({ ...rolledBack, passedFences: ['to'] })?.lost).toBe('an unknown amount');
       expect(rollbackReport({ ...rolledBack, passedFences: ['from'] })).toBeUndefined();
+    });
+
+    test.each([
+      ['Skipped', 'replica', 'an unknown amount'],
+      ['Skipped', 'primary', 'nothing'],
+      ['Succeeded', 'replica', 'nothing'],
+    ] as const)('if verify is %s and a database has a %s, the loss is %s', (phase, role, lost) => {
+      const database = {
+        profile: 'redis',
+        pod: 'db-0',
+        container: 'db',
+        paths: [],
+        health: { role, isHealthy: true },
+      };
+      const volume = { claim: 'PersistentVolumeClaim/shop/data', strategy: 'Mover', databases: [database] };
+      const manifest = { ...manifestOf(), volumes: [volume as unknown as PointVolume] };
+      const verify = { ...step('verify', 'Verify', '2026-01-01T00:00:52Z'), phase };
+
+      expect(reportOf({ ...facts, manifest, steps: [close, capture, ...steps, verify] }).lost).toBe(lost);
     });
 
     test('the loss of a rollback is unknown if a database has discarded writes', () => {

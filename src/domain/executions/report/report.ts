@@ -7,6 +7,7 @@ import type { DRExecutionStatus, StepStatus } from '../../../api/v1alpha1/dr-exe
 import { counted, firstFew, firstLines } from '../../base/first-few.ts';
 import { sumOf } from '../../base/quantity.ts';
 import { elapsed, formatDuration, fromRfc3339, type Instant, type Millis, millis } from '../../base/time.ts';
+import { databasesIn } from '../../data/databases/test-coverage.ts';
 import { confirmedSinceCapture, currentAsOf, isAhead } from '../../data/points/point-age.ts';
 import { baselineWarnings } from '../../data/readiness-baseline/baseline.ts';
 import { type PvcDataState, pvcStates } from '../../data/volumes/pvc-data-state.ts';
@@ -65,7 +66,12 @@ export function reportOf(facts: ReportFacts): ExecutionReport {
   // Only the manifest lists the data outside PVCs, with which a planned move is refused.
   const isListed = manifest !== undefined || kind !== 'Failover';
   const isPassed = facts.passedFences?.includes('from') === true;
-  const isKnown = isDated && isListed && !isPassed && facts.mayLackWrites !== true;
+  // Only that step shows that a member with every write has become the primary.
+  const isUnchecked =
+    isFinal &&
+    (verifyStepOf(steps)?.phase ?? 'Succeeded') !== 'Succeeded' &&
+    [...databasesIn(manifest?.volumes ?? []).values()].some(({ health }) => health?.role === 'replica');
+  const isKnown = isDated && isListed && !isPassed && !isUnchecked && facts.mayLackWrites !== true;
   const losses = [lossOf(copies, writes), ofReplicators, ...(isKnown ? [] : [UNKNOWN])];
   const took = measures.took(facts, begunAt);
   const path = describePath(criticalPath(steps.filter((step) => !measures.untimed?.includes(step.kind))));
@@ -82,6 +88,7 @@ export function reportOf(facts: ReportFacts): ExecutionReport {
     warnings: [
       ...unrecoveredWarnings(steps),
       ...(isPassed ? [passedFenceWarning(plan.sourceRegion)] : []),
+      ...(isUnchecked ? [UNCHECKED_PRIMARY] : []),
       ...(kind === 'Restore' ? [] : (verifyStepOf(steps)?.notes ?? [])),
       ...replicatorWarnings(replicators, steps),
       ...(isDated ? [] : [aheadWarning(plan)]),
@@ -273,6 +280,9 @@ function fenceWarnings(
     `${plan.sourceRegion} will be fenced as soon as it is reachable${permitted}. Until then it may still serve clients. The DRScenario's Fenced condition and status.divergence show the overlap and the unreplicated changes.`,
   ];
 }
+
+const UNCHECKED_PRIMARY =
+  'The step verify did not succeed, so a replica that lacks the last writes may have become the primary. Compare the data with the source.';
 
 /** The risk from an unfenced source depends on its last verdict. */
 function unfencedWarning(plan: ExecutionPlan, source: RegionFacts | undefined): string {
