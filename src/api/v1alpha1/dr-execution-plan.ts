@@ -132,7 +132,7 @@ export const plan = z.object({
       data: testedData.optional().describe('The data that the test covers.'),
       ...testScope.shape,
       hasOnlyOperators: flag.describe(
-        'The scenario has no data, and only workloads that a test omits as operators.',
+        'The test has nothing to run, because it omits operators and their custom resources.',
       ),
       lastProven: objectName.optional().describe('The recovery point of the last successful DR test.'),
     })

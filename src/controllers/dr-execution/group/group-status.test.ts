@@ -114,9 +114,10 @@ const tested = (reason: string, hasOnlyOperators?: true) =>
 it.for([
   ['Proven', [tested('Proven'), tested('NothingRan', true)]],
   ['DataNotVerified', [tested('Proven'), tested('NothingRan')]],
-  ['DataNotVerified', [tested('NothingRan', true)]],
+  ['Proven', [tested('NothingRan', true)]],
+  ['DataNotVerified', [tested('DataNotVerified', true)]],
 ] as const)(
-  'lets a joint test pass beside an omitted operator, but not without an application: %s',
+  'lets a joint test pass without its operators, but with no other gap: %s',
   ([reason, statuses]) => {
     const { execution } = worldOf([]);
     const members = statuses.map((status, index) => ({

@@ -16,7 +16,7 @@ import {
 } from '../../../domain/base/time.ts';
 import { drTestId } from '../../../domain/data/transforms/test-namespaces.ts';
 import { helperNamespace } from '../../../domain/executions/dr-test/isolation-helper.ts';
-import { hasPassed } from '../../../domain/executions/dr-test/results.ts';
+import { hadNothingToRun, hasPassed } from '../../../domain/executions/dr-test/results.ts';
 import { copyKeptUntil } from '../../../domain/executions/dr-test/timing.ts';
 import { totalOf, UNKNOWN } from '../../../domain/executions/protection/loss.ts';
 import { type ExecutionReport, outageFields } from '../../../domain/executions/report/report.ts';
@@ -165,15 +165,14 @@ function completion(
   if (failedMembers.length > 0)
     return condition('Complete', 'False', 'StepsFailed', `moved, but with failed steps: ${summary}`);
   if (moves(spec.kind)) return condition('Complete', 'True', SUCCESS_REASONS[spec.kind], summary);
+  const namesOf = (some: readonly Member[]): string[] => some.map(({ step }) => subjectOf(step));
   const others = members.filter(({ status }) => status === undefined || !hasPassed(status));
-  const unproven = others.map(({ step }) => subjectOf(step));
-  // Otherwise no region with an operator could pass. The operator's own scenario stays unproven.
-  const areOperators =
-    others.length < members.length &&
-    others.every(({ status }) => status?.phase === 'Succeeded' && status.plan?.drill?.hasOnlyOperators);
-  const omitted = unproven.length === 0 ? '' : `. The operators in ${firstFew(unproven, 5)} were not run`;
-  if (unproven.length === 0 || areOperators)
-    return condition('Complete', 'True', 'Proven', `${summary}${omitted}`);
+  // Otherwise no region with an operator could pass. These scenarios stay unproven.
+  const idle = others.filter(({ status }) => status !== undefined && hadNothingToRun(status));
+  const unproven = namesOf(others.filter((one) => !idle.includes(one)));
+  const omitted = `. Not proven, because a DR test runs no operators: ${firstFew(namesOf(idle), 8)}`;
+  if (unproven.length === 0)
+    return condition('Complete', 'True', 'Proven', idle.length === 0 ? summary : `${summary}${omitted}`);
   const message = `${summary}, but the test does not count as passed for ${firstFew(unproven, 5)}`;
   return condition('Complete', 'True', 'DataNotVerified', message);
 }

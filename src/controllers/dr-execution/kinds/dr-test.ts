@@ -50,7 +50,8 @@ function planTest(request: PlanRequest): Planned | Refusal {
     ...scope,
     transformsChecksum: transformsChecksumOf(spec),
     ...(data && { data }),
-    ...(data === undefined &&
+    // Data that a failover would lose, or that the test can read, always decides the result.
+    ...((data?.lostVolumes ?? 0) + (data?.checks.length ?? 0) === 0 &&
       isDrTestPoint(wanted) &&
       hasOnlyOperators(opened, wanted.omitted) && { hasOnlyOperators: true as const }),
   };

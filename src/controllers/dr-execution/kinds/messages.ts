@@ -149,7 +149,7 @@ function describeTest({ plan, steps, report: { took } }: End): [DRExecutionReaso
   if (drTest?.hasOnlyOperators === true && !isKnownToRunPods(plan, steps))
     return [
       'NothingRan',
-      `${recoveryPoint} was restored in ${recoveryRegion}, but has only an operator, which a DR test does not run. A switchover does`,
+      `${recoveryPoint} was restored in ${recoveryRegion}, but has only operators or their resources, which a DR test does not run${drTest.data === undefined ? '' : ', so its data was not read'}. A switchover does`,
     ];
   if (drTest === undefined || !isKnownToRunPods(plan, steps))
     return ['NothingRan', `${recoveryPoint} was restored in ${recoveryRegion}, but ${NOTHING_RAN}`];

@@ -30,9 +30,15 @@ export function testsOf(executions: readonly TestView[], scenarioUid: string | u
 export const hasPassed = ({ phase, conditions }: DRExecutionStatus): boolean =>
   phase === 'Succeeded' && inconclusiveReason(findCondition(conditions, 'Complete')?.reason) === undefined;
 
-/** Whether a DR test has no failed step, and still does not count as passed. */
+/** Such a test has done all that it can. It is no failure, but its scenario stays unproven. */
+export const hadNothingToRun = ({ phase, plan, conditions }: DRExecutionStatus): boolean =>
+  phase === 'Succeeded' &&
+  plan?.drill?.hasOnlyOperators === true &&
+  findCondition(conditions, 'Complete')?.reason === 'NothingRan';
+
+/** Whether a DR test has no failed step, and still has a gap that its user must close. */
 export const isIncompleteTest = (status: DRExecutionStatus): boolean =>
-  status.phase === 'Succeeded' && !hasPassed(status);
+  status.phase === 'Succeeded' && !hasPassed(status) && !hadNothingToRun(status);
 
 /** @param before the previously recorded result, which is kept because executions can be deleted */
 export function newestDrTestResult(

@@ -5,6 +5,7 @@ import { at } from '../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import { type DrTestPointOptions, drTestPoint } from '../../../replication/points/dr-test-point.ts';
 import type { PodGroup } from '../../objects/point-format/pod-record.ts';
+import { hasOnlyOperators } from './without-operators.ts';
 
 const RBAC = 'rbac.authorization.k8s.io';
 const custom = (kind: string, spec = {}) => anObject(kind, 'mq/main', { apiVersion: 'mq.example/v1', spec });
@@ -184,3 +185,27 @@ test.each<[string, object, Source['options'], boolean]>([
   });
   expect(omitted.has(objectKey(operator))).toBe(isOmitted);
 });
+
+test.each([
+  [[], ['Cluster.db.example/shop/db'], true],
+  [[], [], false],
+  [
+    [aWorkload('Deployment', 'shop/web', { containers: [{ name: 'web' }] })],
+    ['Cluster.db.example/shop/db'],
+    false,
+  ],
+])(
+  'a test has nothing to run only if it omits a resource, and no workload exists: %#',
+  (others, omitted, isIdle) => {
+    const objects = [
+      { apiVersion: 'db.example/v1', kind: 'Cluster', metadata: { namespace: 'shop', name: 'db' } },
+      ...others,
+    ];
+    const point = {
+      manifest: { objects: objects.map((one) => ({ key: objectKey(one) })) },
+      object: (key: string) => objects.find((one) => objectKey(one) === key),
+    } as unknown as Parameters<typeof hasOnlyOperators>[0];
+
+    expect(hasOnlyOperators(point, new Map(omitted.map((key) => [key, 'omitted'])))).toBe(isIdle);
+  },
+);

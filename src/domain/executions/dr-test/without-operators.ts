@@ -78,13 +78,18 @@ export function operatorsIn(point: Point): ReadonlySet<string> {
   );
 }
 
-/** Whether a test leaves out every workload, and each of them is an operator. */
+/** Whether a test has nothing to run, because it leaves out operators or their resources, and no other workload exists. */
 export function hasOnlyOperators(point: Point, omitted: ReadonlyMap<string, string>): boolean {
   const operators = operatorsIn(point);
-  const workloads = objectsIn(point)
-    .filter((one) => keepsPodsRunning(one) && podTemplatesOf(one).length > 0)
-    .map(objectKey);
-  return operators.size > 0 && workloads.every((key) => operators.has(key) && omitted.has(key));
+  const all = objectsIn(point);
+  const isOmitted = (one: KubeObject): boolean => omitted.has(objectKey(one));
+  const isOperated = (one: KubeObject): boolean => isCustomResource(one) || operators.has(objectKey(one));
+  return (
+    all.some((one) => isOperated(one) && isOmitted(one)) &&
+    all
+      .filter((one) => keepsPodsRunning(one) && podTemplatesOf(one).length > 0)
+      .every((one) => isOperated(one) && isOmitted(one))
+  );
 }
 
 /** Pairs the keys of each tested workload and of the omitted custom resources that it stands for, with their data. */
