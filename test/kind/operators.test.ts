@@ -3,6 +3,7 @@
  * moved, moved back and failed over under writes. The folder OPERATORS has a manifest for each operator to run.
  */
 import { existsSync } from 'node:fs';
+import { inspect } from 'node:util';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { waitFor } from '../../hack/harness/wait.ts';
 import { bash } from '../../hack/kind/bash.ts';
@@ -10,96 +11,146 @@ import type { Cluster } from '../../hack/lab/types.ts';
 import { APPLICATIONS, type Application } from './operators/applications.ts';
 import { writeTo } from './operators/writer.ts';
 import { makeSite, type Site, untilSourceIs } from './site.ts';
-import { POLLING } from './store.ts';
 
-const timeout = 1_800_000;
-const chosen = Object.entries(APPLICATIONS).filter(([name]) =>
-  existsSync(`${process.env['OPERATORS']}/${name}.yaml`),
+const timeout = 2_400_000;
+/** An application that could not be installed or moved is left out of the later tests. */
+const remaining = new Map(
+  Object.entries(APPLICATIONS).filter(([name]) => existsSync(`${process.env['OPERATORS']}/${name}.yaml`)),
 );
-const applications = chosen.map(([, application]) => application);
-const scenarios = applications.flatMap(({ namespaces }) => namespaces);
 const writers = new Map<Application, ReturnType<typeof writeTo>>();
 let site: Site;
+let uninstalled: readonly string[] = [];
 
-const region = async (command: string) =>
-  console.log(await site.run(`kubectl dr region ${command} -n dr --only ${scenarios.join(',')} 2>&1`));
-const until = async (...conditions: string[]) => {
-  for (const condition of conditions)
-    await waitFor({ what: `the scenarios to be ${condition}`, seconds: 900, every: 3000 }, () =>
-      site.run(`kubectl -n dr wait --for=condition=${condition} drs ${scenarios.join(' ')}`),
-    );
-};
-const newest = async (kind: string, scenario: string) => {
+/** Runs `work` for all applications at once, so that one's failure does not hide the others. @returns the failures */
+async function forEach(
+  work: (application: Application, name: string) => Promise<unknown>,
+): Promise<string[]> {
+  const failures = await Promise.all(
+    [...remaining].map(([name, application]) =>
+      work(application, name).then(
+        () => [],
+        (error: unknown) => [`${name}: ${inspect(error)}`],
+      ),
+    ),
+  );
+  for (const failure of failures.flat()) console.log(failure);
+  return failures.flat();
+}
+
+/** Leaves the application out of the later tests if `work` fails. */
+const essential = (name: string, work: Promise<unknown>) =>
+  work.catch((error: unknown) => {
+    remaining.delete(name);
+    throw error;
+  });
+
+/** @returns the command's output. If it fails, so does the test, but only at its end. */
+async function region(command: string): Promise<string> {
+  const scenarios = [...remaining.values()].flatMap(({ namespaces }) => namespaces);
+  if (scenarios.length === 0) throw new Error('No application is left.');
+  const output = await site.run(
+    `kubectl dr region ${command} -n dr --only ${scenarios.join(',')} 2>&1 || echo "exited with $?"`,
+  );
+  console.log(output);
+  expect.soft(/^exited with \d+$/m.exec(output)?.[0], command).toBeUndefined();
+  return output;
+}
+
+async function until({ namespaces }: Application, ...states: string[]): Promise<void> {
+  for (const state of states)
+    await site.run(`kubectl -n dr wait --timeout=10m --for=${state} drs ${namespaces.join(' ')}`);
+  console.log(new Date().toISOString(), namespaces[0], states.join(' '));
+}
+const PROTECTED = ['condition=Ready', 'condition=Feasible'];
+
+async function newest(kind: string, scenario: string) {
   const { items } = JSON.parse(
     await site.run('kubectl -n dr get drx --sort-by=.metadata.creationTimestamp -o json'),
   );
   return items.findLast(
     ({ spec }: { spec: Record<string, string> }) => spec['scenario'] === scenario && spec['kind'] === kind,
   ).status;
-};
+}
 
-/** @returns the applications' running Pods, each with its restarts */
-async function podsIn(cluster: Cluster): Promise<string[]> {
-  const columns =
-    '.metadata.namespace,.metadata.name,.metadata.uid,.status.containerStatuses[*].restartCount';
+async function expectActiveIn({ name }: Cluster, { namespaces }: Application): Promise<void> {
+  const state = `jsonpath={.status.activeRegion}=${name}`;
+  await site.run(`kubectl -n dr wait --timeout=1m --for=${state} drs ${namespaces.join(' ')}`);
+}
+
+/** @returns the application's running Pods, each with its restarts */
+async function podsIn(cluster: Cluster, { namespaces }: Application): Promise<string[]> {
   const lines = await cluster.kubectl([
-    ...'get pods -A --no-headers --field-selector=status.phase=Running'.split(' '),
-    `-o=custom-columns=${columns.replaceAll(/^|,/g, '$&X:')}`,
+    ...`-n ${namespaces[0]} get pods --no-headers --field-selector=status.phase=Running`.split(' '),
+    '-o=custom-columns=NAME:.metadata.name,UID:.metadata.uid,RESTARTS:.status.containerStatuses[*].restartCount',
   ]);
   const pods = lines.split('\n').map((line) => line.replaceAll(/ +/g, ' '));
-  return pods.filter(
-    (pod) =>
-      applications.some(({ namespaces }) => pod.startsWith(`${namespaces[0]} `)) &&
-      !pod.includes(' antipode-'),
-  );
+  return pods.filter((pod) => !pod.startsWith('antipode-'));
 }
 
-async function untilWorkingIn(cluster: Cluster): Promise<void> {
-  for (const { acknowledged } of writers.values()) {
+async function untilWorkingIn(cluster: Cluster, application: Application, seconds = 240): Promise<void> {
+  const { acknowledged } = writers.get(application) ?? {};
+  if (acknowledged !== undefined) {
     const enough = acknowledged.length + 8;
-    await expect.poll(() => acknowledged.length, POLLING).toBeGreaterThan(enough);
+    await waitFor({ what: 'acknowledged writes', seconds }, async () => acknowledged[enough]);
   }
-  for (const { expectWorking } of applications) await expectWorking?.(cluster);
+  await application.expectWorking?.(cluster);
 }
 
-/** @returns the acknowledged records that the region lacks */
+const counted = new Map<Application, Set<number>>();
+
+/** @returns the acknowledged records that the region lacks, without those that an earlier operation has lost */
 async function lostIn(cluster: Cluster, application: Application): Promise<number[]> {
   const readable = Date.now() - (application.unsavedMillis ?? 0);
   const acknowledged = (writers.get(application)?.acknowledged ?? []).filter((record) => record < readable);
   const kept = new Set(await (await application.recordsIn?.(cluster))?.read());
-  const lost = acknowledged.filter((record) => !kept.has(record));
+  const earlier = counted.get(application) ?? new Set();
+  const lost = acknowledged.filter((record) => !kept.has(record) && !earlier.has(record));
+  counted.set(application, new Set([...earlier, ...lost]));
   console.log(application.namespaces[0], { acknowledged: acknowledged.length, lost: lost.length });
   return lost;
 }
 
 async function expectPlannedMove(command: string, target: Cluster): Promise<void> {
-  await region(`${command} eu-west --yes`);
-  const pods = await podsIn(target);
+  const output = await region(`${command} eu-west --yes`);
 
-  await untilWorkingIn(target);
-  await until('Fenced', 'Ready', 'Feasible');
-  for (const application of applications) expect.soft(await lostIn(target, application)).toEqual([]);
-  expect(await podsIn(target)).toEqual(pods);
+  expect.soft(/^ +lost +(.*)$/m.exec(output)?.[1], 'the reported loss').toBe('nothing');
+  const failures = await forEach(async (application, name) => {
+    await essential(name, expectActiveIn(target, application));
+    const pods = await podsIn(target, application);
+    await untilWorkingIn(target, application);
+    try {
+      // The next move needs this, and a late restart or loss has time to happen.
+      await until(application, 'condition=Fenced', ...PROTECTED);
+    } finally {
+      expect.soft(await podsIn(target, application), `${name}: Pods`).toEqual(pods);
+      expect.soft(await lostIn(target, application), `${name}: lost records`).toEqual([]);
+    }
+  });
+  expect(failures).toEqual([]);
 }
 
 beforeAll(async () => {
-  if (chosen.length === 0) throw new Error('Set OPERATORS to a folder with a manifest such as redis.yaml.');
+  if (remaining.size === 0) throw new Error('Set OPERATORS to a folder with a manifest such as redis.yaml.');
   site = await makeSite('apart');
-  for (const [name] of chosen) await bash(`hack/kind/operators/up.sh ${name}`);
-  for (const section of ['1', '2']) await site.follow('quick-start', section);
+  [uninstalled] = await Promise.all([
+    forEach((_, name) => essential(name, bash(`hack/kind/operators/up.sh ${name}`))),
+    site.follow('quick-start', '1'),
+  ]);
+  await site.follow('quick-start', '2');
   const { source, recovery } = site.clusters;
-  for (const application of applications)
-    if (application.recordsIn)
-      writers.set(application, writeTo(await Promise.all([source, recovery].map(application.recordsIn))));
+  for (const application of remaining.values()) {
+    const { recordsIn, pauseMillis } = application;
+    if (recordsIn)
+      writers.set(application, writeTo(await Promise.all([source, recovery].map(recordsIn)), pauseMillis));
+  }
 }, 5_400_000);
 afterAll(async () => {
-  for (const writer of writers.values()) await writer.stop();
+  await Promise.all([...writers.values()].map((writer) => writer.stop()));
   await site?.remove();
 }, 300_000);
 
-test('the smallest scenarios protect them', { timeout }, async () => {
-  await untilWorkingIn(site.clusters.source);
-  for (const name of scenarios) {
+async function protect(application: Application): Promise<void> {
+  for (const name of application.namespaces) {
     const spec = {
       source: { region: 'eu-west' },
       recovery: { region: 'eu-north' },
@@ -111,16 +162,30 @@ test('the smallest scenarios protect them', { timeout }, async () => {
       input: JSON.stringify(scenario),
     });
   }
+}
 
-  await until('Ready', 'Feasible');
-  const phases = await site.run('kubectl -n dr get drs -o jsonpath={.items[*].status.phase}');
-  expect(phases.split(' ')).toEqual(scenarios.map(() => 'Protected'));
+test('the smallest scenarios protect them', { timeout }, async () => {
+  const { source } = site.clusters;
+  const broken = await forEach((application, name) =>
+    essential(name, untilWorkingIn(source, application, 600)),
+  );
+
+  const undeclared = await forEach((application, name) => essential(name, protect(application)));
+  const unprotected = await forEach(async (application, name) => {
+    await essential(name, until(application, ...PROTECTED));
+    await until(application, 'jsonpath={.status.phase}=Protected');
+  });
+
+  expect([...uninstalled, ...broken, ...undeclared, ...unprotected]).toEqual([]);
 });
 
 test('their DR tests pass, and leave nothing', { timeout }, async () => {
   await region('test eu-west');
 
-  for (const name of scenarios) expect.soft((await newest('Test', name)).phase, name).toBe('Succeeded');
+  const failures = await forEach(async ({ namespaces }) => {
+    for (const name of namespaces) expect.soft((await newest('Test', name)).phase, name).toBe('Succeeded');
+  });
+  expect.soft(failures).toEqual([]);
   expect(await site.run('kubectl --context eu-north get ns -o name')).not.toMatch(/drill-/);
 });
 
@@ -137,16 +202,18 @@ test('a failover loses no more than it reports', { timeout }, async () => {
   await untilSourceIs(site.clusters, 'Failed');
 
   await region('failover eu-west --yes');
-  const pods = await podsIn(recovery);
 
-  await untilWorkingIn(recovery);
-  for (const application of applications) {
+  const failures = await forEach(async (application, name) => {
+    const pods = await podsIn(recovery, application);
+    await untilWorkingIn(recovery, application);
     const lost = await lostIn(recovery, application);
     const { achievedRpoMillis } = (await newest('Failover', application.namespaces[0])).report;
-    expect.soft(lost.filter((record) => record > killed)).toEqual([]);
+    const late = lost.filter((record) => record > killed);
+    expect.soft(late, `${name}: records lost after the kill`).toEqual([]);
     expect
-      .soft(killed - Math.min(killed, ...lost))
+      .soft(killed - Math.min(killed, ...lost), `${name}: actual loss`)
       .toBeLessThanOrEqual(achievedRpoMillis + (application.unsavedMillis ?? 0));
-  }
-  expect(await podsIn(recovery)).toEqual(pods);
+    expect.soft(await podsIn(recovery, application), `${name}: Pods`).toEqual(pods);
+  });
+  expect(failures).toEqual([]);
 });

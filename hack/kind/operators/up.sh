@@ -10,5 +10,14 @@ done
 # A webhook answers only once its Pod runs and its CA has been injected.
 deadline=$((SECONDS + 900))
 for manifest in "$operator" "$application"; do
-  until k eu-west apply --server-side -f "$manifest" >/dev/null; do ((SECONDS < deadline)); sleep 5; done
+  restart=$((SECONDS + 90))
+  until k eu-west apply --server-side -f "$manifest" >/dev/null; do
+    ((SECONDS < deadline))
+    # The injector sometimes misses the webhook's first CA. Its successor may wait over a minute for the Lease.
+    if [ "$1" = cert-manager ] && [ "$manifest" = "$application" ] && ((SECONDS > restart)); then
+      k eu-west -n cert-manager delete pod -l app.kubernetes.io/name=cainjector --wait=false
+      restart=$((SECONDS + 180))
+    fi
+    sleep 10
+  done
 done

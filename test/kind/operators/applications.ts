@@ -18,6 +18,8 @@ export interface Application {
   readonly recordsIn?: (region: Cluster) => Promise<Records>;
   /** How long it may keep an acknowledged record in a buffer, where reads and copies miss it. */
   readonly unsavedMillis?: number;
+  /** The pause between two writes, where each costs much CPU time. */
+  readonly pauseMillis?: number;
   /** Checks that the operator does new work. */
   readonly expectWorking?: (region: Cluster) => Promise<void>;
 }
@@ -80,7 +82,8 @@ const prometheus: Application = {
 
 const victoriametrics: Application = {
   namespaces: ['metrics', 'vm'],
-  unsavedMillis: 10_000,
+  // A sample waits up to two periods of 2 s to enter a part in memory, and that part two of 5 s to reach the disk.
+  unsavedMillis: 15_000,
   async recordsIn({ name }) {
     const server = `http://${await addressOf(name)}:30428`;
     return {
@@ -114,8 +117,13 @@ function certManager(): Application {
   };
 }
 
+const BATCH = 50;
+/** Reading takes a message off its queue, so each operation is checked with those sent since the one before. */
+const received: number[] = [];
+
 const rabbitmq: Application = {
   namespaces: ['rabbit', 'rabbitmq-system'],
+  pauseMillis: 1000,
   async recordsIn(region) {
     const api = `http://${await addressOf(region.name)}:30672/api`;
     const headers = { authorization: `Basic ${btoa('test:only-for-tests')}` };
@@ -132,15 +140,19 @@ const rabbitmq: Application = {
         await send('PUT', 'queues/%2F/records', { durable: true, arguments: { 'x-queue-type': 'quorum' } });
         throw new Error('the queue was missing');
       },
+      /** The server closes a connection that waits for a minute, as one request for the whole queue would. */
       async read() {
-        const request = { count: 100_000, ackmode: 'ack_requeue_true', encoding: 'auto' };
-        const messages: { payload: string }[] = await send(
-          'POST',
-          'queues/%2F/records/get',
-          request,
-          300_000,
-        );
-        return messages.map(({ payload }) => Number(payload));
+        const request = { count: BATCH, ackmode: 'ack_requeue_false', encoding: 'auto' };
+        for (;;) {
+          const messages: { payload: string }[] = await send(
+            'POST',
+            'queues/%2F/records/get',
+            request,
+            60_000,
+          );
+          received.push(...messages.map(({ payload }) => Number(payload)));
+          if (messages.length < BATCH) return received;
+        }
       },
     };
   },
@@ -148,6 +160,7 @@ const rabbitmq: Application = {
 
 const cloudNativePg: Application = {
   namespaces: ['ledger', 'cnpg-system'],
+  pauseMillis: 1000,
   async recordsIn(region) {
     const psql = ['exec', 'service/ledger-rw', '-c', 'postgres', '--', 'psql', 'app', '-Atc'];
     const sql = (statement: string) =>
@@ -159,7 +172,7 @@ const cloudNativePg: Application = {
   },
 };
 
-/** In the order of installation: RabbitMQ's operator needs cert-manager. */
+/** RabbitMQ's operator needs cert-manager. */
 export const APPLICATIONS: Readonly<Record<string, Application>> = {
   'cert-manager': certManager(),
   redis,

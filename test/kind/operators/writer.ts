@@ -1,10 +1,8 @@
 import { setTimeout } from 'node:timers/promises';
 import type { Records } from './applications.ts';
 
-const WRITE_EVERY_MILLIS = 250;
-
 /** Writes to every region, as clients in both would, until `stop`. */
-export function writeTo(regions: readonly Records[]) {
+export function writeTo(regions: readonly Records[], pauseMillis = 250) {
   const acknowledged: number[] = [];
   const stopped = new AbortController();
   let last = 0;
@@ -14,7 +12,7 @@ export function writeTo(regions: readonly Records[]) {
       const record = last;
       const [result] = await Promise.allSettled([records.write(record)]);
       if (result.status === 'fulfilled') acknowledged.push(record);
-      await setTimeout(result.status === 'fulfilled' ? WRITE_EVERY_MILLIS : 4 * WRITE_EVERY_MILLIS);
+      await setTimeout(result.status === 'fulfilled' ? pauseMillis : 4 * pauseMillis);
     }
   });
   return {
