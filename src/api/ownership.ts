@@ -46,7 +46,7 @@ export const WAS_RUNNING_ANNOTATION = 'antipode.dev/was-running';
 
 /** Annotation set to the unfencing epoch on Pod controllers, so that they retry creating Pods immediately. */
 export const UNFENCED_ANNOTATION = 'antipode.dev/opened';
-/** On a Pod that keeps members of a database from starting. */
+/** On a Pod that keeps members of a database from starting, and on the objects that keep its clients away. */
 export const PLACEHOLDER_LABEL = 'antipode.dev/placeholder';
 /** Followed by the name of a profile. On the first PVC of a database: how far its preparation for a start has got. */
 export const START_ANNOTATION_PREFIX = 'start.antipode.dev/';

@@ -47,6 +47,10 @@ export const SAFEGUARDS: Record<string, Safeguard> = {
       { file: 'src/replication/restore/transfer-fields.ts', from: "['Secret', 'ConfigMap']", to: "['']" },
     ],
   },
+  'hold-clients': {
+    description: 'Keeping clients away from members that have not joined',
+    edits: [{ file: 'src/recovery/startup/hold-clients.ts', from: 'primaries.length !== 1', to: 'true' }],
+  },
   'operated-first': {
     description: "Restoring an operator's resources before its leftover workloads are unfenced",
     edits: [

@@ -15,6 +15,8 @@ const excludedBy = (pod: KubeObject): readonly unknown[] =>
 export function startupRegion(replicas: number, container: object = {}) {
   const region = memoryCluster('north', {
     '': ['Pod', 'PersistentVolumeClaim', 'Event', 'Endpoints', 'ConfigMap'],
+    batch: ['Job'],
+    'networking.k8s.io': ['NetworkPolicy'],
   });
   const containers = [
     { name: 'db', image: 'ledger:1', volumeMounts: [{ name: 'data', mountPath: '/data' }], ...container },

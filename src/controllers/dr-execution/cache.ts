@@ -134,6 +134,8 @@ export interface StepState {
   /** The keys of the objects that were not ready, or had a remark, at the last check. Absent until then. */
   unready?: readonly string[];
   start?: StartMemory;
+  /** For the clear step: since when it updates the operators' leftovers, and when it first saw each state of them. */
+  operated?: { readonly since: Tick; readonly templates: Map<string, Tick>; isRestored?: boolean };
   /** When the verify step last saw a broken database. */
   lastBroken?: Tick | undefined;
   /** Set if no mover could run the SQLite check, so that no further Pod is started for it. */

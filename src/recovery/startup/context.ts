@@ -17,7 +17,7 @@ import type { KnownDatabases, Member } from '../../domain/data/startup/members.t
 import { hasTerminated } from '../../domain/objects/status.ts';
 import { runScript, type ScriptResult } from '../../replication/databases/run-script.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
-import { removeOne, unlessForbidden } from '../../system/kube/requests.ts';
+import { listOf, removeOne, unlessForbidden } from '../../system/kube/requests.ts';
 import { PODS } from '../../system/kube/resource-types.ts';
 
 /** When each event of a step first occurred. Losing it only repeats idempotent commands and restarts the waits. */
@@ -85,6 +85,19 @@ export function runningInstance(pod: KubeObject, container: string): string | un
   return fieldsAt(status, 'state', 'running') === undefined || pod.metadata.deletionTimestamp !== undefined
     ? undefined
     : `${pod.metadata.uid}/${container}/${numberAt(status, 'restartCount')}`;
+}
+
+/** Returns those of a workload's members that run, each with its live Pod. @throws KubeError */
+export async function runningMembers(
+  members: readonly Member[],
+  { cluster }: StartContext,
+  signal: AbortSignal,
+): Promise<readonly Member[]> {
+  const pods = await listOf(cluster, PODS, { namespace: members[0]?.pod.metadata.namespace ?? '' }, signal);
+  return members.flatMap((member) => {
+    const pod = pods.find(({ metadata }) => metadata.name === member.name);
+    return pod && runningInstance(pod, member.container) !== undefined ? { ...member, pod } : [];
+  });
 }
 
 /** @returns false if the region forbids it. @throws KubeError */

@@ -1,42 +1,63 @@
 /**
  * Joins the members of a database that each start as a primary, as soon as two of them run. Their operator may wait
- * for all of them and then elect any, while its Services send writes to each. No member is changed while it is the
+ * for all of them and then elect any, and lets its Services send writes to each. No member is changed while it is the
  * only primary, so a database that keeps its roles is left alone.
  */
 import { arrayAt, textAt } from '../../api/fields.ts';
-import { type KubeObject, mainOwnerOf } from '../../api/object.ts';
+import { type KubeObject, mainOwnerOf, objectKey } from '../../api/object.ts';
+import { seconds } from '../../domain/base/time.ts';
 import { parseHealth } from '../../domain/data/databases/health.ts';
 import { rankPrimaries } from '../../domain/data/databases/leader.ts';
-import { expectedPods, type Member, membersIn } from '../../domain/data/startup/members.ts';
-import { listOf, MAX_PARALLEL_REQUESTS } from '../../system/kube/requests.ts';
-import { PODS } from '../../system/kube/resource-types.ts';
+import { type Member, membersToJoin } from '../../domain/data/startup/members.ts';
+import { MAX_PARALLEL_REQUESTS } from '../../system/kube/requests.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';
-import { isUntouched, runFor, runningInstance, type StartContext } from './context.ts';
+import type { Unfinished } from './after-start.ts';
+import {
+  isUntouched,
+  runFor,
+  runningInstance,
+  runningMembers,
+  type StartContext,
+  timeSince,
+} from './context.ts';
+import { admitClients, isHeld } from './hold-clients.ts';
 
-export const canFollow = ({ profile }: Member): boolean => (profile.follow ?? '') !== '';
+/** How long clients wait for the next member. One that cannot start must not keep the database down. */
+const MAX_STALL = seconds(60);
 
-/** Idempotent. The step `verify` reports members that stay apart. @throws KubeError */
+/**
+ * Idempotent. Admits the clients once all members have joined. The step `verify` reports members that stay apart.
+ * @returns what the clients still wait for. @throws KubeError
+ */
 export async function followPrimary(
   set: KubeObject,
   context: StartContext,
   signal: AbortSignal,
-): Promise<void> {
-  // Any other member may be empty, or have data of its own. A disconnected replica names no cluster.
-  const expected = membersIn(expectedPods(set), context)
-    .filter(canFollow)
-    .filter(({ copy }) => copy?.cluster !== undefined || copy?.role === 'replica');
-  const clusters = new Set(expected.flatMap(({ copy }) => copy?.cluster ?? []));
-  // Members that were apart in the source may be shards.
-  if (expected.length < 2 || clusters.size !== 1 || context.onLostWrites === undefined) return;
-  const pods = await listOf(context.cluster, PODS, { namespace: set.metadata.namespace ?? '' }, signal);
-  const running = expected.flatMap((member) => {
-    const pod = pods.find(({ metadata }) => metadata.name === member.name);
-    const instance = pod && runningInstance(pod, member.container);
-    return pod === undefined || instance === undefined ? [] : { ...member, pod, instance };
-  });
-  const event = `joined ${running.map(({ instance }) => instance).join()}`;
-  if (running.length < 2 || context.memory.has(event) || running.some(({ pod }) => isUntouched(pod, context)))
-    return;
+): Promise<readonly Unfinished[]> {
+  const expected = membersToJoin(set, context);
+  if (expected.length === 0 || context.onLostWrites === undefined) return [];
+  const running = await runningMembers(expected, context, signal);
+  if (running.length === 0 || running.some(({ pod }) => isUntouched(pod, context))) return [];
+  const event = `joined ${running.map(({ pod, container }) => runningInstance(pod, container)).join()}`;
+  if (running.length > 1 && !context.memory.has(event) && (await join(set, running, context, signal)))
+    context.memory.set(event, context.clock.tick());
+  if (!(await isHeld(set, context, signal))) return [];
+  const key = objectKey(set);
+  const isComplete = running.length === expected.length && context.memory.has(event);
+  const limit = Math.min(MAX_STALL, context.stepTimeout / 4);
+  if (!isComplete && timeSince(`running ${key} ${running.length}`, context) < limit)
+    return [{ message: `${key} admits clients once its ${expected.length} members have joined` }];
+  await admitClients(set, context, signal);
+  return [];
+}
+
+/** @returns whether all have answered, and at most one of them is still a primary */
+async function join(
+  set: KubeObject,
+  running: readonly Member[],
+  context: StartContext,
+  signal: AbortSignal,
+): Promise<boolean> {
   const members = await inParallel(running, MAX_PARALLEL_REQUESTS, async (member) => {
     const result = await runFor(member, { script: 'health', mode: 'Stopped' }, context, signal);
     const status = arrayAt(member.pod, 'status', 'containerStatuses').find(
@@ -52,16 +73,17 @@ export async function followPrimary(
   });
   const [leader, ...rivals] = rankPrimaries(members);
   const address = textAt(leader?.pod, 'status', 'podIP');
-  if (leader === undefined || address === undefined) return;
   let isJoined = members.every(({ health }) => health.role !== undefined);
+  if (leader === undefined) return isJoined;
+  if (address === undefined) return false;
   for (const rival of rivals) {
     const peers = [`${leader.name} ${address}`];
     const result = await runFor(rival, { script: 'follow', mode: 'Stopped', peers }, context, signal);
     isJoined &&= result?.kind === 'printed';
     if (result?.lines.includes('discarded'))
-      context.onLostWrites(
+      context.onLostWrites?.(
         `Pod ${rival.name} in ${set.metadata.namespace} started as a second primary, and accepted writes until it became a replica of ${leader.name}. Those writes are lost`,
       );
   }
-  if (isJoined) context.memory.set(event, context.clock.tick());
+  return isJoined;
 }

@@ -40,6 +40,8 @@ export const CHECKS = {
   'outage-not-shown': 'Databases work',
   'members-diverged': 'Databases work',
   'rival-primary': 'Databases work',
+  'rival-reached': 'Databases work',
+  'clients-held': 'Databases work',
   'replica-behind': 'Databases work',
   'bookkeeping-copied': 'Production comes first',
   'restarted-after-move': 'Production comes first',

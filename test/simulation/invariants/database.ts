@@ -32,11 +32,22 @@ export function checkDatabase(world: World, stopwatch: Stopwatch): void {
 }
 
 const MAX_RIVAL_SECONDS = 10;
+const MAX_HOLD_SECONDS = 10;
 
 /** An operator may elect the replica, and its Service sends writes to every primary until then. */
 function checkElection(world: World, replica: Member, stopwatch: Stopwatch): void {
   const { region, isRival, firstRow } = replica;
+  const isReached = world.database.admitsClients(replica);
+  const hold = `clients cannot reach ${REPLICA} in ${region.name}`;
+  const isIdle = world.faults.quietSeconds() > 0 && unfinished(world).length === 0;
+  world.judge('clients-held', isIdle && !isReached && stopwatch.secondsOf(hold) > MAX_HOLD_SECONDS && hold);
   if (!isRival) return;
+  world.judge(
+    'rival-reached',
+    isReached &&
+      world.faults.quietSeconds() === Infinity &&
+      `clients can write to the second primary ${REPLICA} in ${region.name}`,
+  );
   const rivalry = `${REPLICA} in ${region.name} stays a second primary`;
   world.judge('rival-primary', stopwatch.secondsOf(rivalry) > MAX_RIVAL_SECONDS && rivalry);
   const isPlanned = unfinished(world).some(({ status }) => status?.plan?.move?.planned === true);

@@ -291,12 +291,13 @@ export class ModelAddOn {
       annotations,
       ownerReferences: [{ ...referenceTo(queue), controller: isStrict || inherits }],
     };
-    const spec = isStrict ? strictSpec(queue) : statefulSetSpec('web', ['data']);
+    const replicas = this.#world.setup.database === 'cluster' ? 2 : 1;
+    const spec = { ...(isStrict ? strictSpec(queue) : statefulSetSpec('web', ['data'])), replicas };
     const version = api.get('Secret', namespace, 'password')?.metadata.resourceVersion;
     // As a Redis operator does, it undoes a stop, and restarts its Pods whenever one of these changes.
     const inheritance = inherits && {
       spec: {
-        replicas: 1,
+        replicas,
         template: { metadata: { labels: inherited ?? {}, annotations: { ...annotations, version } } },
       },
     };
@@ -312,7 +313,7 @@ export class ModelAddOn {
       isBound &&
       (!isTest || isReached) &&
       clusterId === this.#clusterId &&
-      at(set, 'status', 'readyReplicas') === 1;
+      at(set, 'status', 'readyReplicas') === replicas;
     const isAccepted = acceptanceOf(queue) === 'True' || !this.#world.faults.has(`rejecting ${region}`);
     // As with Gateways, the parent has another name in each region.
     const parent = {

@@ -7,7 +7,7 @@
 import { DETECT_SCRIPT } from '../../../src/domain/data/databases/built-in.ts';
 import type { Disk, Files } from '../data/disk.ts';
 import type { ModelCluster } from '../kubernetes/cluster.ts';
-import { reachesApiServer } from '../kubernetes/network-policy.ts';
+import { admits, reachesApiServer } from '../kubernetes/network-policy.ts';
 import type { Container } from '../kubernetes/program.ts';
 import type { Setup } from '../sequence.ts';
 import { BUSY_VOLUME, PORT } from './applications.ts';
@@ -114,6 +114,13 @@ export class ModelDatabase {
       container.podName === PRIMARY ||
       (this.works(this.member(region, container.namespace, PRIMARY)) && !this.hasDiverged(member))
     );
+  }
+
+  /** Its operator labels every member that calls itself a primary, so only the network keeps a client away. */
+  admitsClients({ region: { api }, container: { namespace, podName } }: Member): boolean {
+    const pod = api.get('Pod', namespace, podName);
+    if (pod === undefined) return false;
+    return admits(api, { ...pod, metadata: { ...pod.metadata, uid: 'client', labels: {} } }, pod, PORT);
   }
 
   noteCopy(disk: Disk, snapshot: string, startedAt: number): void {

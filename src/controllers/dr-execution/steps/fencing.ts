@@ -1,10 +1,10 @@
 /** The frame of every step that writes a fence, and three of them: `open` for a move, `withdraw` and `reopen` for a rollback. */
 
-import { objectKey } from '../../../api/object.ts';
+import { type KubeObject, objectKey } from '../../../api/object.ts';
 import type { MovePlan, Placement } from '../../../api/v1alpha1/placement.ts';
 import { firstFew } from '../../../domain/base/first-few.ts';
 import { minutes } from '../../../domain/base/time.ts';
-import { expectedPods, memberCopies, membersIn } from '../../../domain/data/startup/members.ts';
+import { canFollow, expectedPods, memberCopies, membersIn } from '../../../domain/data/startup/members.ts';
 import { isPlaceholder } from '../../../domain/data/startup/placeholder.ts';
 import { holdsBackPods } from '../../../domain/data/workloads/joint-start.ts';
 import { placementAt, type Stage } from '../../../domain/executions/fencing/epochs.ts';
@@ -17,8 +17,9 @@ import { targetActivity } from '../../../domain/records/journal/target-activity.
 import { type FenceTarget, fenceRegion, unfenceRegion, writeFence } from '../../../recovery/fencing/fence.ts';
 import { lacksPods, nudgeControllers, wakePods } from '../../../recovery/fencing/stop-pods.ts';
 import { needsFinishing, releaseMembers } from '../../../recovery/startup/after-start.ts';
-import { isUntouched } from '../../../recovery/startup/context.ts';
-import { canFollow, followPrimary } from '../../../recovery/startup/follow-primary.ts';
+import { isUntouched, type StartContext } from '../../../recovery/startup/context.ts';
+import { followPrimary } from '../../../recovery/startup/follow-primary.ts';
+import { holdClients } from '../../../recovery/startup/hold-clients.ts';
 import { keepPrimaries } from '../../../recovery/startup/keep-primaries.ts';
 import { startMembersTogether } from '../../../replication/restore/joint-start.ts';
 import { hasVolume } from '../../../replication/volumes/kinds.ts';
@@ -149,8 +150,18 @@ const restartApplication: FenceStep['work'] = async (fence, context, signal) => 
     const preparing = await prepareAll(await own(STATEFUL_SETS), preparation, signal);
     if (preparing !== undefined) return preparing;
   }
-  if (!start.memory.has('unfenced'))
+  const withCopies = async (sets: readonly KubeObject[]): Promise<StartContext> => {
+    if (!sets.some((set) => membersIn(expectedPods(set), start).some(canFollow))) return start;
+    const volumes = (await openIfPrompt(world, context.cache, deps, signal))?.captured.volumes;
+    const behind = behindAtStop(volumes, context);
+    const copies = memberCopies(volumes).map((copy) => ({ ...copy, isBehind: behind.includes(copy.claim) }));
+    return { ...start, copies };
+  };
+  if (!start.memory.has('unfenced')) {
     await keepPrimaries({ stopped: await own(PVCS) }, { ...start, isOverdue: age >= limit }, signal);
+    const stopped = hasProfiles && age < limit ? await own(STATEFUL_SETS) : [];
+    for (const set of stopped) await holdClients(set, await withCopies([set]), signal);
+  }
   const opened = await liftFence(wakePods)(fence, context, signal);
   if (opened.kind !== 'done') return opened;
   start.memory.set('unfenced', deps.clock.tick());
@@ -158,12 +169,8 @@ const restartApplication: FenceStep['work'] = async (fence, context, signal) => 
   const joint = { hasData: hasVolume, spec: world.acceptedSpec, now: deps.clock.now() };
   if (age < limit) for (const set of sets) await startMembersTogether(set, joint, cluster, signal);
   else if (hasProfiles) for (const set of sets) await releaseMembers(set, start, signal);
-  if (sets.some((set) => membersIn(expectedPods(set), start).some(canFollow))) {
-    const volumes = (await openIfPrompt(world, context.cache, deps, signal))?.captured.volumes;
-    const behind = behindAtStop(volumes, context);
-    const copies = memberCopies(volumes).map((copy) => ({ ...copy, isBehind: behind.includes(copy.claim) }));
-    for (const set of sets) await followPrimary(set, { ...start, copies }, signal);
-  }
+  const members = await withCopies(sets);
+  const joining = await Promise.all(sets.map((set) => followPrimary(set, members, signal)));
   const deployments = hasProfiles || start.hooks.length > 0 ? await own(DEPLOYMENTS) : [];
   const attended = [...sets, ...deployments].filter((workload) => needsFinishing(workload, start));
   const starting = [
@@ -175,7 +182,7 @@ const restartApplication: FenceStep['work'] = async (fence, context, signal) => 
     starting.length === 0
       ? opened
       : { kind: 'waiting' as const, message: `${side.region} is unfenced; starting the members of ${names}` };
-  const progress = withUnfinished(readiness, unfinished, context, start);
+  const progress = withUnfinished(readiness, [...unfinished, ...joining.flat()], context, start);
   // Prepared members may not find each other by themselves, so they get most of the step's time.
   if (progress.kind !== 'done' && age < start.stepTimeout * 0.75) return progress;
   const unready = starting.length === 0 ? [] : [`the Pods of ${names} are not ready`];

@@ -43,6 +43,7 @@ import {
 } from '../../../recovery/pvc-restore/swap.ts';
 import { describeDamagedRecord } from '../../../recovery/pvc-restore/unsettled.ts';
 import { needsFinishing, releaseMembers } from '../../../recovery/startup/after-start.ts';
+import { holdClients } from '../../../recovery/startup/hold-clients.ts';
 import { keepPrimaries } from '../../../recovery/startup/keep-primaries.ts';
 import { resetElection } from '../../../recovery/startup/reset-election.ts';
 import { startMembersTogether } from '../../../replication/restore/joint-start.ts';
@@ -307,6 +308,7 @@ export const start = recordedStep(async (place, found, context, signal) => {
     const isOverdue = age >= startup.stepTimeout / 2;
     const restored = hasSucceeded(world.steps, 'Swap') ? record.instances : [];
     await keepPrimaries({ stopped: record.pvcs, restored }, { ...startup, isOverdue }, signal);
+    for (const set of sets) await holdClients(set, startup, signal);
     return (await prepareAll(sets, { ...startup, isRestored, isOverdue }, signal))?.message;
   });
   if (releasing !== undefined) return waiting(releasing);

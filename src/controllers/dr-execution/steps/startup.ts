@@ -23,13 +23,14 @@ import { finishStart, runStartHooks, type Unfinished } from '../../../recovery/s
 import { clustersIn, type Preparation, prepareMembers } from '../../../recovery/startup/before-start.ts';
 import { type StartContext, type StartMemory, timeSince } from '../../../recovery/startup/context.ts';
 import { followPrimary } from '../../../recovery/startup/follow-primary.ts';
+import { holdClients } from '../../../recovery/startup/hold-clients.ts';
 import { resetElection } from '../../../recovery/startup/reset-election.ts';
 import type { OpenPoint } from '../../../replication/engine.ts';
 import { isDrTestPoint } from '../../../replication/points/dr-test-point.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { listIn } from '../../../system/kube/requests.ts';
 import { PODS } from '../../../system/kube/resource-types.ts';
-import { stepState } from '../cache.ts';
+import { endWatches, stepState } from '../cache.ts';
 import { hooksIn, hooksWithoutUnit } from './after-restore.ts';
 import type { RestoreContext } from './in-region.ts';
 import { restoredBehind } from './replica-sets.ts';
@@ -93,9 +94,9 @@ export async function finishAll(
 ): Promise<{ readonly unfinished: readonly Unfinished[]; readonly givenUp: readonly string[] }> {
   const givenUp: string[] = [];
   const context = { ...start, onGiveUp: (problem: string) => givenUp.push(problem) };
-  await Promise.all(workloads.map((workload) => followPrimary(workload, start, signal)));
+  const joining = await Promise.all(workloads.map((workload) => followPrimary(workload, start, signal)));
   const unfinished = await Promise.all(workloads.map((workload) => finishStart(workload, context, signal)));
-  return { unfinished: unfinished.flat(), givenUp };
+  return { unfinished: [...joining, ...unfinished].flat(), givenUp };
 }
 
 /** For a start that no verify step follows. */
@@ -127,7 +128,7 @@ export function withUnfinished(
   return { kind: 'waiting', message: joinMessages(messages), isManual: true };
 }
 
-function unitStart(context: RestoreContext): StartContext {
+export function unitStart(context: RestoreContext): StartContext {
   const { point, world, target } = context;
   // A PVC whose copy was damaged has older data than the point records.
   const older = new Set(
@@ -162,7 +163,10 @@ export async function prepareUnit(
     .filter((set) => operated?.has(objectKey(set)) !== true || electsItself(set))
     .concat(owned)
     .filter((set) => pvcPrefixes(set).length > 0);
-  if (sets.length === 0) return undefined;
+  const workloads = keys
+    .flatMap((key) => [key, ...workloadsOwnedBy(key, point)])
+    .flatMap((key) => (key.startsWith('StatefulSet.apps/') ? (point.object(key) ?? []) : []));
+  if (workloads.length === 0) return undefined;
   const start = unitStart(context);
   const isRestored = ({ metadata }: KubeObject): boolean =>
     metadata.annotations?.[RECOVERY_POINT_ANNOTATION] === point.manifest.name;
@@ -188,6 +192,7 @@ export async function prepareUnit(
   }
   if (plan.move?.returns === true || isRestore(plan))
     for (const set of sets) await resetElection(set, isRestored, target, signal);
+  for (const set of workloads) await holdClients(set, start, signal);
   return undefined;
 }
 
@@ -209,7 +214,7 @@ export async function finishUnit(
   for (const set of objects
     .flatMap((one) => workloadsOwnedBy(objectKey(one), point))
     .flatMap((key) => point.object(key) ?? []))
-    await followPrimary(set, start, signal);
+    unfinished.push(...(await followPrimary(set, start, signal)));
   // The custom resource is not ready while a member is held back, so the step of its StatefulSet would come too late.
   for (const set of selfElectingSetsOf(objects.map(objectKey), point)) {
     const live = await context.reader.object(objectKey(set), signal);
@@ -229,5 +234,7 @@ export async function finishUnit(
     const pods = (await listIn(target, PODS, { namespaces }, signal)).filter((pod) => !isPlaceholder(pod));
     unfinished.push(...(await runStartHooks(pods, { ...start, hooks }, signal)));
   }
+  // A watch would wake the step only when all Pods are ready.
+  if (unfinished.length > 0) endWatches(stepState(context.cache, context.step));
   return withUnfinished(readiness, unfinished, context, start);
 }

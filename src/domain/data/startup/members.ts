@@ -127,6 +127,19 @@ export function membersIn(pods: readonly KubeObject[], { profiles, copies }: Kno
   });
 }
 
+export const canFollow = ({ profile }: Member): boolean => (profile.follow ?? '') !== '';
+
+/** Returns the members that formed one database in the source, and may each start as a primary. */
+export function membersToJoin(set: KubeObject, known: KnownDatabases): readonly Member[] {
+  // Any other member may be empty, or have data of its own. A disconnected replica names no cluster.
+  const members = membersIn(expectedPods(set), known)
+    .filter(canFollow)
+    .filter(({ copy }) => copy?.cluster !== undefined || copy?.role === 'replica');
+  const clusters = new Set(members.flatMap(({ copy }) => copy?.cluster ?? []));
+  // Members that were apart in the source may be shards.
+  return members.length > 1 && clusters.size === 1 ? members : [];
+}
+
 const wasWorking = ({ copy }: Member): boolean => copy !== undefined && copy.isHealthy !== false;
 const copiedAt = ({ copy }: Member): number => fromRfc3339(copy?.instant) ?? 0;
 

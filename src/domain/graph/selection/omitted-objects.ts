@@ -12,7 +12,13 @@ import {
   objectKey,
   refKey,
 } from '../../../api/object.ts';
-import { COPY_LABEL, FENCE_LABEL, ONLY_COPY_LABEL, PURPOSE_LABEL } from '../../../api/ownership.ts';
+import {
+  COPY_LABEL,
+  FENCE_LABEL,
+  ONLY_COPY_LABEL,
+  PLACEHOLDER_LABEL,
+  PURPOSE_LABEL,
+} from '../../../api/ownership.ts';
 import { GROUP } from '../../../api/v1alpha1/common.ts';
 import { aggregatedVersionOf, cachedInventory } from '../../objects/inventory.ts';
 import { isCustomResource, kindName, kindOf } from '../../objects/kinds.ts';
@@ -286,6 +292,7 @@ const GENERATED = new Map<string, readonly string[] | 'any'>([
 function isGenerated(object: KubeObject, kind: string): boolean {
   // A fence has taken the owner from such a Pod.
   if (object.metadata.labels?.[ONLY_COPY_LABEL] !== undefined) return true;
+  if (object.metadata.labels?.[PLACEHOLDER_LABEL] === 'hold') return true;
   const ownerKinds = GENERATED.get(kind);
   const controller = isCustomResource(object) ? mainOwnerOf(object) : controllerOf(object);
   if (ownerKinds === undefined || controller === undefined) return false;
