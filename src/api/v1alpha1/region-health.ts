@@ -172,7 +172,7 @@ export const managementCluster = z.object({
     .min(1)
     .optional()
     .describe(
-      "How deployers there refer to this region: Argo CD's cluster name or server URL, or the Secret or ConfigMap of Flux's `spec.kubeConfig`, as `name` or `namespace/name`. Default: the name of this RegionHealth, with or without `-kubeconfig`, and its server URL.",
+      "How deployers there refer to this region: Argo CD's cluster name or server URL, or the Secret or ConfigMap of Flux's `spec.kubeConfig`, as `name` or `namespace/name`. Default: the name of this RegionHealth, with or without `-kubeconfig`, its server URL, and the ARN of its EKS identity.",
     ),
 });
 export type ManagementCluster = z.infer<typeof managementCluster>;

@@ -14,12 +14,14 @@ export interface DeployerHost extends Destination {
   readonly cluster: Cluster;
 }
 
-const defaultNames = ({ name, server }: Cluster): readonly string[] => [name, `${name}-kubeconfig`, server];
+/** The Argo CD that EKS manages refers to a cluster by its ARN, and calls its own `local-cluster`. */
+const defaultNames = ({ name, server, arn }: Cluster): readonly string[] =>
+  [name, `${name}-kubeconfig`, server].concat(arn ?? []);
 
 export const localHost = (cluster: Cluster): DeployerHost => ({
   cluster,
   isLocal: true,
-  names: defaultNames(cluster),
+  names: [...defaultNames(cluster), 'local-cluster'],
 });
 
 export interface TimeLimit {

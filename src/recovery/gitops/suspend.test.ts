@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import { manualClock } from '../../../test/support/manual-clock.ts';
 import { memoryCluster } from '../../../test/support/memory-cluster.ts';
-import { isSuspended } from '../../domain/graph/gitops/deployers.ts';
+import { anObject } from '../../../test/support/objects.ts';
+import { deploysTo, isSuspended } from '../../domain/graph/gitops/deployers.ts';
 import { localHost } from './deployer-hosts.ts';
 import { inheritSuspensions, resumeDeployers, suspendDeployer } from './suspend.ts';
 
@@ -58,4 +59,15 @@ test('an inherited suspension lasts until the successor moves the application', 
   expect(await resumeDeployers(successor, host, 'ExecutionEnds', signal)).toHaveLength(1);
   await resumeDeployers(successor, host, 'ApplicationLeaves', signal);
   expect(region.all(kind).map(isSuspended)).toEqual([false]);
+});
+
+test.each([
+  [{ name: 'local-cluster' }, true],
+  [{ server: 'arn:aws:eks:eu-north-1:111122223333:cluster/north' }, true],
+  [{ server: 'arn:aws:eks:eu-west-1:111122223333:cluster/west' }, false],
+])("a region's own Argo CD on EKS deploys to it with the destination %j: %s", (destination, expected) => {
+  const arn = 'arn:aws:eks:eu-north-1:111122223333:cluster/north';
+  const host = localHost({ ...memoryCluster('eu-north', {}).cluster, arn });
+
+  expect(deploysTo(anObject('Application', 'argocd/shop', { spec: { destination } }), host)).toBe(expected);
 });

@@ -169,6 +169,8 @@ export interface Cluster {
   readonly name: string;
   /** The API server's host:port, for messages; never credentials. */
   readonly server: string;
+  /** Known if the operator logs in to it with an EKS identity. */
+  readonly arn?: string | undefined;
   /** Set on a scenario's client for a region with access rules. See confined-cluster.ts. */
   readonly confinement?: {
     readonly grant: Grant;

@@ -82,6 +82,7 @@ export function confinedCluster(cluster: Cluster, grant: Grant, owners: readonly
   return {
     name: cluster.name,
     server: cluster.server,
+    arn: cluster.arn,
     confinement: { grant, owners, shared: cluster },
     discover: (signal, options) => cluster.discover(signal, options),
     typeFor: (object, signal) => cluster.typeFor(object, signal),

@@ -422,7 +422,7 @@ spec:
                       minLength: 1
                       maxLength: 253
                     destinations:
-                      description: 'How deployers there refer to this region: Argo CD''s cluster name or server URL, or the Secret or ConfigMap of Flux''s `spec.kubeConfig`, as `name` or `namespace/name`. Default: the name of this RegionHealth, with or without `-kubeconfig`, and its server URL.'
+                      description: 'How deployers there refer to this region: Argo CD''s cluster name or server URL, or the Secret or ConfigMap of Flux''s `spec.kubeConfig`, as `name` or `namespace/name`. Default: the name of this RegionHealth, with or without `-kubeconfig`, its server URL, and the ARN of its EKS identity.'
                       type: array
                       items:
                         type: string

@@ -99,6 +99,7 @@ export function createCluster(connection: Connection, options: ClusterOptions): 
   return {
     name: cluster,
     server: connection.host,
+    arn: connection.arn,
     discover: (signal, how) => discovery.preferred(signal, how ?? {}),
     typeFor: (object, signal) => discovery.typeFor(object, signal),
     get: async (type, key, signal, { isUrgent } = {}) => {

@@ -24,6 +24,7 @@ export interface Connection {
   readonly server: string;
   /** For messages. */
   readonly host: string;
+  readonly arn?: string | undefined;
   /** Does the authentication; holds credentials, never to be logged. */
   readonly kubeConfig: KubeConfig;
   /** The credentials are static: they need no file and no command. */

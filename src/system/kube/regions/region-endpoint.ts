@@ -63,7 +63,12 @@ export function endpointConnection(
   return parsed.kind === 'valid'
     ? {
         kind: 'connection',
-        connection: { ...parsed.connection, ...own, end: { of: 'token', at: login.issued.expiresAt } },
+        connection: {
+          ...parsed.connection,
+          ...own,
+          arn: login.arn,
+          end: { of: 'token', at: login.issued.expiresAt },
+        },
       }
     : unavailable(
         'KubeconfigInvalid',

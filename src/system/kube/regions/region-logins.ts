@@ -39,7 +39,12 @@ export interface LoginSources {
 export type Login = { readonly provider: RegionIdentity['provider'] } & (
   | { readonly kind: 'own'; readonly connection: Connection }
   /** The last token stays in use even after its expiry, so that an outage of the region is still detected. */
-  | { readonly kind: 'token'; readonly issued: IssuedToken; readonly problem: string | undefined }
+  | {
+      readonly kind: 'token';
+      readonly issued: IssuedToken;
+      readonly problem: string | undefined;
+      readonly arn?: string;
+    }
   | { readonly kind: 'none'; readonly problem: string }
 );
 
@@ -104,7 +109,9 @@ async function* renewals(
   { clock, log }: LoginDeps,
   signal: AbortSignal,
 ): AsyncGenerator<Login> {
-  const { provider } = request.identity;
+  const { identity } = request;
+  const { provider } = identity;
+  const login = { provider, kind: 'token', ...(provider === 'EKS' && { arn: identity.clusterARN }) } as const;
   let issued: IssuedToken | undefined;
   let failures = 0;
   for (;;) {
@@ -120,14 +127,14 @@ async function* renewals(
         ? "no newer token was issued; check the kubelet and clock of the operator's node"
         : undefined;
       interval = millis(Math.max(MIN_INTERVAL, Math.min(MAX_INTERVAL, left / 4)));
-      yield { provider, kind: 'token', issued, problem };
+      yield { ...login, issued, problem };
     } catch (error) {
       signal.throwIfAborted();
       const problem = truncate(describeError(error).replaceAll(/\s+/g, ' '), 400);
       failures += 1;
       if (failures === 1) log.warn({ region: request.region, provider, problem }, 'failed to obtain a token');
       if (issued === undefined) yield { provider, kind: 'none', problem };
-      else if (failures > TOLERATED_FAILURES) yield { provider, kind: 'token', issued, problem };
+      else if (failures > TOLERATED_FAILURES) yield { ...login, issued, problem };
       interval = millis(Math.min(MAX_INTERVAL / 2, MIN_INTERVAL * failures));
     }
     await clock.sleep(interval, signal);
