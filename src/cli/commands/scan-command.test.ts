@@ -137,6 +137,19 @@ describe('Schedules', () => {
     expect(differences).toEqual([expect.stringMatching(/^blog: /), expect.stringMatching(/^kube-system: /)]);
   });
 
+  test('with a resource policy may select other namespaces, and both lines say so', async () => {
+    const resourcePolicy = { kind: 'configmap', name: 'by-label' };
+
+    const { differences } = await migrated(
+      schedule('some', '@daily', { includedNamespaces: ['shop', 'team-*'], resourcePolicy }),
+    );
+
+    expect(differences).toEqual([
+      expect.stringMatching(/by-label.*by label in namespaces\.include/),
+      expect.stringMatching(/^blog: .*resource policy/),
+    ]);
+  });
+
   test('that are paused or invalid are reported, and do not narrow the policy', async () => {
     const only = { includedNamespaces: ['shop'] };
 

@@ -19,7 +19,11 @@ const UNTRANSLATED: readonly (readonly [field: RegExp, instead: string])[] = [
     /^included.*Resources$|Selectors?$/,
     'the policy protects whole namespaces. For a part, write a DRScenario',
   ],
-  [/^(resourcePolicy|snapshotVolumes)$/, 'every PVC is copied. To skip one, list it in volumes.claims'],
+  [/^snapshotVolumes$/, 'every PVC is copied. To skip one, list it in volumes.claims'],
+  [
+    /^resourcePolicy$/,
+    'it is not translated. List the namespaces that it selects by label in namespaces.include, and the PVCs that it skips in volumes.claims',
+  ],
   [/^orderedResources$/, 'objects are captured in any order, and restored in dependency order'],
 ];
 
@@ -75,6 +79,9 @@ export function selectionOf(schedules: readonly Schedule[], applications: readon
       matchLabels: { 'kubernetes.io/metadata.name': name },
       objectives: objectives(rpo),
     }));
+  const cause = schedules.some(({ template }) => template['resourcePolicy'])
+    ? 'no Schedule names it, but a resource policy may select it by label'
+    : 'no Schedule includes it';
   return {
     selected,
     ignore: unselected.filter((name) => isIn(wildcards, name)),
@@ -86,7 +93,7 @@ export function selectionOf(schedules: readonly Schedule[], applications: readon
     differences: [
       ...unselected
         .filter((name) => !isIn(wildcards, name))
-        .map((name) => `${name}: no Schedule includes it. To protect it, add it to namespaces.include`),
+        .map((name) => `${name}: ${cause}. To protect it, add it to namespaces.include`),
       ...patterns
         .filter((one) => !wildcards.includes(one) && !selected.includes(one))
         .map((name) => `${name}: a Schedule includes it, but it is not the namespace of an application`),
