@@ -23,7 +23,7 @@ import {
 } from '../../domain/records/scenario/defaults.ts';
 import { leaseNameOf } from '../../domain/records/scenario/shards.ts';
 import { nameStem } from '../../replication/points/layout.ts';
-import { checkStoreWritable } from '../../replication/points/publish.ts';
+import { checkStoreWritable } from '../../replication/points/store-checks.ts';
 import { createMetrics } from '../../reporting/metrics/metrics.ts';
 import { createCluster } from '../../system/kube/client/cluster-client.ts';
 import type { Connection } from '../../system/kube/client/kubeconfig.ts';

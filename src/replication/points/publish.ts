@@ -1,20 +1,18 @@
 /**
  * Publishes a recovery point atomically. The write order is essential: ownership marker, archive, and finally the
  * manifest. A point is published once its manifest exists. An earlier crash leaves an unlisted point with a marker,
- * which {@link collectHalfWritten} removes. The store's write access and encryption are checked here too.
+ * which {@link collectHalfWritten} removes.
  */
 
 import { createHash } from 'node:crypto';
 import { mayDelete, type Permit } from '../../domain/executions/deletion/may-delete.ts';
 import type { PointManifest } from '../../domain/objects/point-format/point.ts';
 import type { RecoveryKey } from '../../domain/objects/point-format/recovery-key.ts';
-import { orError } from '../../system/runtime/deadline.ts';
 import { describeError, type Log } from '../../system/runtime/log.ts';
 import { encrypt, encryptChunks } from '../../system/store/age.ts';
-import { exists, type Store, StoreError } from '../../system/store/store.ts';
+import { exists, type Store } from '../../system/store/store.ts';
 import type { PublishedPoint } from '../engine.ts';
 import { sha256 } from '../objects/digest.ts';
-import type { ScenarioIdentity } from '../scenario.ts';
 import { type ArchivedObject, archiveChunks, writeArchive } from './archive.ts';
 import {
   archiveKey,
@@ -27,7 +25,6 @@ import {
   manifestKey,
   ownershipMarkerKey,
   storedArchiveKey,
-  writeCheckKey,
 } from './layout.ts';
 import { writeManifest } from './manifest-file.ts';
 import { confirmOwnership, ownershipMarkerBody, reservePointName } from './ownership-marker.ts';
@@ -186,41 +183,4 @@ async function digestWhile(
   }
   await consume(hashed());
   return { sha256: hash.digest('hex'), bytes };
-}
-
-/**
- * Checks that a store is writable. Otherwise a full or read-only store, a wrong bucket or wrong credentials would only
- * show up at the end of a long first capture.
- * @throws StoreError
- */
-export async function checkStoreWritable(
-  store: Store,
-  scenario: ScenarioIdentity,
-  signal: AbortSignal,
-): Promise<void> {
-  const key = writeCheckKey(scenario);
-  await store.put(key, Buffer.from('Antipode can write here.\n'), signal);
-  await store.remove(key, signal);
-}
-
-const FIELD = 'spec.replication.store.s3.encryption';
-
-/**
- * Checks that the server has encrypted a point, because some accept the request and ignore it. That does not fail the
- * capture: an application without recovery points is the greater risk.
- * @returns undefined if the server reports the wanted algorithm for the point's manifest
- */
-export async function encryptionProblem(
-  store: Store,
-  point: string,
-  wanted: string,
-  signal: AbortSignal,
-): Promise<string | undefined> {
-  const used =
-    store.serverEncryption &&
-    (await orError(store.serverEncryption(manifestKey(point), signal), StoreError, signal));
-  if (used instanceof StoreError) return `${FIELD} could not be verified: ${used.message}`;
-  return used === wanted
-    ? undefined
-    : `${FIELD} asks for ${wanted}, but ${store.location} reports ${used ?? 'no'} server-side encryption for the newest recovery point. Unless that point predates the setting, the server ignores it. Set up encryption on the server, or remove the field and rely on a recovery key`;
 }

@@ -3,7 +3,7 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { AddressInfo } from 'node:net';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { textAt } from '../../api/fields.ts';
-import { encryptionProblem } from '../../replication/points/publish.ts';
+import { encryptionProblem } from '../../replication/points/store-checks.ts';
 import { systemClock as clock } from '../clock.ts';
 import { s3Store } from './s3.ts';
 import { PART_SIZE } from './s3-upload.ts';

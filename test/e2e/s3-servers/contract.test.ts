@@ -9,7 +9,7 @@ import {
   type S3Server,
   startS3Server,
 } from '../../../hack/harness/s3-servers.ts';
-import { encryptionProblem } from '../../../src/replication/points/publish.ts';
+import { encryptionProblem } from '../../../src/replication/points/store-checks.ts';
 import { releasedBucket } from '../../support/released.ts';
 import { laptop } from '../emergency/support.ts';
 import { getLab } from '../lab.ts';

@@ -7,7 +7,7 @@ import type { DnsRecordSpec, DRScenarioSpec } from '../../../api/v1alpha1/dr-sce
 import { between, fromRfc3339, type Instant, tick } from '../../../domain/base/time.ts';
 import { SPEC_REJECTION_REASONS } from '../../../domain/executions/protection/validate-spec.ts';
 import { dnsSwitchProblem, recordsKeyOf } from '../../../domain/graph/dns/desired.ts';
-import { encryptionProblem } from '../../../replication/points/publish.ts';
+import { encryptionProblem } from '../../../replication/points/store-checks.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
 import { describeError } from '../../../system/runtime/log.ts';
 import type { Deps } from '../../deps.ts';

@@ -20,7 +20,7 @@ import { livePods } from '../../../recovery/fencing/stop-pods.ts';
 import { missingAmong } from '../../../recovery/pvc-restore/preflight.ts';
 import { restoreObstacle } from '../../../recovery/pvc-restore/unsettled.ts';
 import type { OpenPoint } from '../../../replication/engine.ts';
-import { checkStoreWritable } from '../../../replication/points/publish.ts';
+import { checkStoreWritable } from '../../../replication/points/store-checks.ts';
 import { renamedBy } from '../../../replication/points/wanted-point.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { listOf } from '../../../system/kube/requests.ts';

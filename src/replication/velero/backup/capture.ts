@@ -14,7 +14,7 @@ import { forbiddenReadWarnings } from '../../capture/reader-warnings.ts';
 import type { CaptureResult, Regions } from '../../engine.ts';
 import { type HookedResult, hasCaptureHooks, withCaptureHooks } from '../../hooks/hook-order.ts';
 import { newestPoint } from '../../points/points.ts';
-import { checkStoreWritable } from '../../points/publish.ts';
+import { checkStoreWritable } from '../../points/store-checks.ts';
 import type { ScenarioIdentity } from '../../scenario.ts';
 import { assertCapturedKindsServed, failedApiWarnings } from '../../source/reader.ts';
 import { discardBackup } from '../clean.ts';

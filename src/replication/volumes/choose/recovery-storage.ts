@@ -1,4 +1,5 @@
 /** Reads the recovery region's storage setup: CSI drivers, StorageClasses and snapshot support. */
+
 import { textAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import type { TransformSpec } from '../../../api/v1alpha1/dr-scenario-transforms.ts';
@@ -7,7 +8,7 @@ import { defaultStorageClass } from '../../../domain/data/volumes/provisioning.t
 import type { PvcFacts } from '../../../domain/data/volumes/strategy.ts';
 import { storageClassOf } from '../../../domain/objects/storage-class.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
-import { KubeError, type KubeErrorCode } from '../../../system/kube/errors.ts';
+import { unlessUnreachable } from '../../../system/kube/errors.ts';
 import { isServedNow, listOf } from '../../../system/kube/requests.ts';
 import { STORAGE_CLASSES } from '../../../system/kube/resource-types.ts';
 import { compiledTransforms, transformForRecovery } from '../../points/transformed-point.ts';
@@ -92,29 +93,4 @@ export function recoveryClass(
   return driver === undefined
     ? undefined
     : { name: name === '' ? '(default)' : name, driver, hasPvcSecrets: withPvcSecrets.has(name) };
-}
-
-const UNREACHABLE: ReadonlySet<KubeErrorCode> = new Set([
-  'Unreachable',
-  'Unavailable',
-  'Unauthorized',
-  'UntrustedCertificate',
-]);
-
-/**
- * Distinguishes an unreachable region, which the caller waits for, from one that rejects a request.
- * Runs `request`, and falls back to `whenUnreachable` if the named cluster is unreachable. @throws any other error
- */
-export async function unlessUnreachable<T, A>(
-  cluster: string,
-  request: () => Promise<T>,
-  whenUnreachable: (why: string) => A,
-): Promise<T | A> {
-  try {
-    return await request();
-  } catch (error) {
-    if (error instanceof KubeError && error.cluster === cluster && UNREACHABLE.has(error.code))
-      return whenUnreachable(error.message);
-    throw error;
-  }
 }

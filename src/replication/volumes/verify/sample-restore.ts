@@ -2,7 +2,8 @@
  * Runs a sample restore: restores one PVC of a recovery point into a separate namespace of the recovery region, then
  * deletes it. A snapshot that is reported as ready does not guarantee that a volume can be provisioned from it.
  */
-import { fieldsAt, textAt } from '../../../api/fields.ts';
+
+import { fieldsAt } from '../../../api/fields.ts';
 import { type KubeObject, parseRefKey } from '../../../api/object.ts';
 import { distinctName } from '../../../api/ownership.ts';
 import type { TransformSpec } from '../../../api/v1alpha1/dr-scenario-transforms.ts';
@@ -18,18 +19,14 @@ import {
   classifyPvcData,
   type ExpectedSnapshot,
   SELECTED_NODE,
-  type SnapshotChain,
 } from '../../../domain/data/volumes/pvc-data-state.ts';
 import { NODE_REQUEST_LABEL } from '../../../domain/executions/health/nodes.ts';
 import { CHECK_NAMESPACE } from '../../../domain/objects/own-names.ts';
 import type { PointManifest, PointVolume } from '../../../domain/objects/point-format/point.ts';
-import { eventsFor } from '../../../domain/objects/status.ts';
-import { storageClassOf } from '../../../domain/objects/storage-class.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
-import { keyText } from '../../../system/kube/controller/reconciler.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
 import { createIfAbsent, getOne, listOf } from '../../../system/kube/requests.ts';
-import { EVENTS, NAMESPACES, NODES, PVCS, STORAGE_CLASSES } from '../../../system/kube/resource-types.ts';
+import { NAMESPACES, NODES, PVCS, STORAGE_CLASSES } from '../../../system/kube/resource-types.ts';
 import { isRejection, orRejection } from '../../../system/request-outcome.ts';
 import type { Log } from '../../../system/runtime/log.ts';
 import { pollUntil } from '../../../system/runtime/poll.ts';
@@ -37,8 +34,8 @@ import { pvcInRecovery } from '../choose/recovery-storage.ts';
 import { createImport, groupOf, removeImport, type SnapshotImport } from '../fill/import.ts';
 import { withSnapshotSource } from '../fill/pvc-data-sources.ts';
 import { CONTENT, CSI_NODE, GROUP_CONTENT, ownerMetadataFor, type PointOwner, SNAPSHOT } from '../kinds.ts';
-import { discardVolumeOf, storageClassNamed } from '../persistent-volumes.ts';
-import type { SharedLists } from './shared-lists.ts';
+import { discardVolumeOf } from '../persistent-volumes.ts';
+import { MAX_EVENT_MESSAGE_LENGTH, readSnapshotChain, warningsAbout } from './snapshot-chain.ts';
 
 const POLL_INTERVAL = millis(250);
 const NODE_POLL_INTERVAL = millis(2000);
@@ -289,82 +286,4 @@ function requestNode(duration: Millis, cluster: Cluster, signal: AbortSignal): P
     spec: { activeDeadlineSeconds: Math.ceil(duration / 1000), ttlSecondsAfterFinished: 0, template },
   };
   return createIfAbsent(job, cluster, signal);
-}
-
-// Reads the objects that show whether a PVC has its data: the PVC, its VolumeSnapshot and content, its StorageClass
-// and Events. It reads them either fresh for one PVC, or from a few shared lists for many.
-
-/** Event messages are truncated to this length, because some drivers write very long ones. */
-const MAX_EVENT_MESSAGE_LENGTH = 500;
-
-/** @param pvc the PVC in the recovery region. @throws KubeError */
-export async function readSnapshotChain(
-  pvc: KubeObject,
-  expected: ExpectedSnapshot,
-  target: Cluster,
-  signal: AbortSignal,
-): Promise<SnapshotChain> {
-  const { namespace = '' } = pvc.metadata;
-  const snapshot = await getOne(target, SNAPSHOT, { namespace, name: expected.snapshot }, signal);
-  const content = await getOne(target, CONTENT, { name: expected.content }, signal);
-  const isBound = textAt(pvc, 'status', 'phase') === 'Bound';
-  const [storageClass, warnings] = isBound
-    ? [undefined, []]
-    : await Promise.all([
-        storageClassNamed(className(pvc), target, signal),
-        warningsAbout(pvc, target, signal),
-      ]);
-  return snapshotChain(pvc, snapshot, content, storageClass, warnings);
-}
-
-/**
- * Reads the chain of an unbound PVC from the shared lists, which may be slightly stale.
- * @param contents label selector for the recovery point's contents
- * @returns undefined if the PVC does not exist or is bound
- * @throws KubeError
- */
-export async function readUnboundChain(
-  { namespace, name }: { readonly namespace: string; readonly name: string },
-  expected: ExpectedSnapshot,
-  contents: string,
-  lists: SharedLists,
-  signal: AbortSignal,
-): Promise<SnapshotChain | undefined> {
-  const pvc = (await lists.list(PVCS, { namespace }, signal)).get(keyText({ namespace, name }));
-  if (pvc === undefined || textAt(pvc, 'status', 'phase') === 'Bound') return undefined;
-  const [snapshots, imported, classes, events] = await Promise.all([
-    lists.list(SNAPSHOT, { namespace }, signal),
-    lists.list(CONTENT, { labelSelector: contents }, signal),
-    lists.list(STORAGE_CLASSES, {}, signal),
-    lists.list(EVENTS, { namespace, fieldSelector: WARNINGS }, signal),
-  ]);
-  const snapshot = snapshots.get(keyText({ namespace, name: expected.snapshot }));
-  const warnings = eventsFor(pvc, [...events.values()]);
-  return snapshotChain(pvc, snapshot, imported.get(expected.content), classes.get(className(pvc)), warnings);
-}
-
-function snapshotChain(
-  pvc: KubeObject,
-  snapshot: KubeObject | undefined,
-  content: KubeObject | undefined,
-  storageClass: KubeObject | undefined,
-  warnings: readonly KubeObject[],
-): SnapshotChain {
-  const lastWarning = textAt(warnings.at(-1), 'message')?.slice(0, MAX_EVENT_MESSAGE_LENGTH);
-  return { pvc, snapshot, content, waitsForConsumer: waitsForConsumer(storageClass), lastWarning };
-}
-
-const className = (pvc: KubeObject): string => storageClassOf(pvc)?.name ?? '';
-
-const WARNINGS = 'involvedObject.kind=PersistentVolumeClaim,type=Warning';
-
-/** Lists a PVC's Warning Events, oldest first. Provisioning errors appear only there. @throws KubeError */
-async function warningsAbout(
-  pvc: KubeObject,
-  target: Cluster,
-  signal: AbortSignal,
-): Promise<readonly KubeObject[]> {
-  const { namespace = '', name } = pvc.metadata;
-  const fieldSelector = `${WARNINGS},involvedObject.name=${name}`;
-  return eventsFor(pvc, await listOf(target, EVENTS, { namespace, fieldSelector }, signal));
 }
