@@ -19,3 +19,12 @@ test.each([
 ])('an unclosed bracket or quote is an error (%#)', (text) => {
   expect(() => parseYaml(text)).toThrow(YAMLException);
 });
+
+test.each([
+  ['!!binary aGk=', 'hi'],
+  ['!!binary |\n  aGVs\n  bG8=', 'hello'],
+  ['!!binary /w==', '\uFFFD'],
+  ['!!binary 77u/aGk=', '\uFEFFhi'],
+])('%j is the text that kubectl makes of it', (value, expected) => {
+  expect(parseYaml(`a: ${value}\n`)).toEqual([{ a: expected }]);
+});

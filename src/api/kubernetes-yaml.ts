@@ -2,7 +2,16 @@
  * Reads YAML as kubectl and Helm do, so that a file means the same to all three. That is YAML 1.1, in which `yes` is
  * true and `0644` is octal, without its dates and base-60 numbers. The last of two equal keys wins.
  */
-import { boolYaml11Tag, CORE_SCHEMA, intCoreTag, intYaml11Tag, loadAll, mapTag } from 'js-yaml';
+import {
+  binaryTag,
+  boolYaml11Tag,
+  CORE_SCHEMA,
+  defineScalarTag,
+  intCoreTag,
+  intYaml11Tag,
+  loadAll,
+  mapTag,
+} from 'js-yaml';
 import { isFields, numberAt, textAt } from './fields.ts';
 
 const intTag: typeof intCoreTag = {
@@ -20,7 +29,15 @@ const mergingMapTag: typeof mapTag = {
     return '';
   },
 };
-const schema = CORE_SCHEMA.withTags(boolYaml11Tag, intTag, mergingMapTag);
+/** JSON has no bytes, so they become text. */
+const binaryTextTag = defineScalarTag(binaryTag.tagName, {
+  resolve: (...source) => {
+    const bytes = binaryTag.resolve(...source);
+    return bytes instanceof Uint8Array ? new TextDecoder('utf-8', { ignoreBOM: true }).decode(bytes) : bytes;
+  },
+  identify: () => false,
+});
+const schema = CORE_SCHEMA.withTags(boolYaml11Tag, intTag, mergingMapTag, binaryTextTag);
 
 /**
  * Unlike the standard, kubectl accepts any indentation within brackets and quotes, such as a `]` below its key. Each such

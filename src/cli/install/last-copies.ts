@@ -1,6 +1,6 @@
 /**
  * Protects the data in a cluster that is to be disconnected: asks the rule for deleting about it, and captures it
- * anew.
+ * again.
  */
 import type { KubeObject } from '../../api/object.ts';
 import { KEPT_LABEL, PURPOSE_LABEL, SCENARIO_LABEL, scenarioLabel } from '../../api/ownership.ts';
