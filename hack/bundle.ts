@@ -5,7 +5,7 @@
  */
 import { copyFileSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type BuildOptions, build, type Metafile, type Plugin } from 'esbuild';
+import { type BuildOptions, build, type Metafile, type Plugin, transform } from 'esbuild';
 import { textAt } from '../src/api/fields.ts';
 import { EMBEDDED_LIBRARY_FILES } from '../src/domain/executions/dr-test/embedded-programs.ts';
 
@@ -82,11 +82,63 @@ if (HOME) require('node:module').enableCompileCache((XDG_CACHE_HOME || HOME + '/
 require('./commands.js');
 `;
 
+/** Stands for a module, and loads it when one of its exports is first read. */
+const LAZY = `const __lazy = (load) => Object.create(new Proxy({}, {
+  get: (_, name, self) => Object.defineProperty(self, name, { value: load()[name] })[name],
+}));`;
+/** The only package that the help needs. */
+const HELP_PACKAGE = 'commander';
+
 /**
- * Writes the CLI's launchers, `commands.js`, and `sdks.js` with the packages that the sources load with `await import`.
- * They are CommonJS, which starts faster.
+ * Converts a source file to CommonJS in which each import is loaded on first use, so that a command runs only the
+ * modules that it needs. No source file is imported for its side effects.
+ * @param used receives the names that the file uses from each package
  */
-async function bundleCli(outdir: string): Promise<Pick<Metafile, 'inputs'>> {
+async function withLazyImports(source: string, used: Map<string, Set<string>>): Promise<string> {
+  const { code } = await transform(source, { loader: 'ts', format: 'cjs', define: FILE_URL });
+  const imports = /^var (\w+) = (?:require\("(.+)"\)|__toESM\(require\("(?!node:|\.)(.+)"\)\));$/gm;
+  return code.replaceAll(imports, (_, variable: string, named?: string, whole?: string) => {
+    const path = named ?? whole ?? '';
+    if (/^(\.|node:)/.test(path) || path === HELP_PACKAGE)
+      return `var ${variable} = __lazy(() => require('${path}'));`;
+    for (const [name] of code.matchAll(new RegExp(`(?<=\\b${variable}\\.)\\w+`, 'g')))
+      used.getOrInsert(path, new Set()).add(name);
+    return `var ${variable} = __lazy(() => require('./libraries.js')['${path}']());`;
+  });
+}
+
+/** Resolving the sources here hides package.json from esbuild, which would treat them as ES modules. */
+const asCommonJs = (convert: (source: string) => Promise<string>): Plugin => ({
+  name: 'as-common-js',
+  setup(building) {
+    building.onResolve({ filter: /^\..*\.ts$/ }, ({ resolveDir, path }) => ({
+      path: join(resolveDir, path),
+    }));
+    building.onLoad({ filter: /\.ts$/ }, async ({ path }) => ({
+      contents: await convert(readFileSync(path, 'utf8')),
+    }));
+  },
+});
+
+/** Resolves `used:PACKAGE` to only those exports, so that esbuild drops the others. */
+const usedExports = (used: ReadonlyMap<string, ReadonlySet<string>>): Plugin => ({
+  name: 'used-exports',
+  setup(building) {
+    building.onResolve({ filter: /^used:/ }, ({ path }) => ({ path: path.slice(5), namespace: 'used' }));
+    building.onLoad({ filter: /./, namespace: 'used' }, ({ path }) => ({
+      contents: `export { ${[...(used.get(path) ?? [])].toSorted().join()} } from '${path}';`,
+      resolveDir: ROOT,
+    }));
+  },
+});
+
+const FILE_URL = { 'import.meta.url': '__fileUrl' };
+
+/**
+ * Writes the CLI's launchers, `commands.js` with the sources, `libraries.js` with the packages that they import, and
+ * `sdks.js` with those that they load with `await import`. They are CommonJS, which starts faster.
+ */
+export async function bundleCli(outdir: string): Promise<Pick<Metafile, 'inputs'>> {
   const common = {
     absWorkingDir: ROOT,
     bundle: true,
@@ -97,8 +149,10 @@ async function bundleCli(outdir: string): Promise<Pick<Metafile, 'inputs'>> {
     // Names stay, because libraries compare those of classes.
     minifyWhitespace: true,
     lineLimit: 500,
-    define: { 'import.meta.url': '__fileUrl' },
-    banner: { js: "'use strict'; const __fileUrl = require('node:url').pathToFileURL(__filename).href;" },
+    define: FILE_URL,
+    banner: {
+      js: `'use strict'; const __fileUrl = require('node:url').pathToFileURL(__filename).href; ${LAZY}`,
+    },
     legalComments: 'none',
     logLevel: 'warning',
     metafile: true,
@@ -109,24 +163,38 @@ async function bundleCli(outdir: string): Promise<Pick<Metafile, 'inputs'>> {
       packages.add(name);
       return `await require('./sdks.js')[${name}]()`;
     });
+  const used = new Map<string, Set<string>>();
   const commands = await build({
     ...common,
-    entryPoints: ['src/cli/main.ts'],
+    entryPoints: ['./src/cli/main.ts'],
     outfile: join(outdir, 'commands.js'),
-    external: ['./sdks.js'],
-    plugins: [rewriting((source) => deferPackages(withoutUnusedZod(source)))],
+    external: ['./libraries.js', './sdks.js'],
+    plugins: [asCommonJs((source) => withLazyImports(deferPackages(withoutUnusedZod(source)), used))],
   });
-  const loaders = [...packages].toSorted().map((name) => `${name}: () => import(${name})`);
-  const sdks = await build({
-    ...common,
-    stdin: { contents: `module.exports = { ${loaders.join()} };`, resolveDir: ROOT, sourcefile: 'sdks.js' },
-    outfile: join(outdir, 'sdks.js'),
-  });
+  const bundlePackages = (file: string, loaders: readonly string[]) =>
+    build({
+      ...common,
+      stdin: {
+        contents: `module.exports = { ${loaders.toSorted().join()} };`,
+        resolveDir: ROOT,
+        sourcefile: file,
+      },
+      outfile: join(outdir, file),
+      plugins: [usedExports(used)],
+    });
+  const libraries = await bundlePackages(
+    'libraries.js',
+    [...used.keys()].map((name) => `'${name}': () => require('used:${name}')`),
+  );
+  const sdks = await bundlePackages(
+    'sdks.js',
+    [...packages].map((name) => `${name}: () => import(${name})`),
+  );
   // The file's name selects the program. On Windows, npm starts it through a script, which hides the command's name.
   for (const name of ['main', 'kubectl-dr', 'kubectl_complete-dr'])
     writeFileSync(join(outdir, `${name}.js`), LAUNCHER, { mode: 0o755 });
   writeFileSync(join(outdir, 'package.json'), '{ "type": "commonjs" }\n');
-  return { inputs: { ...commands.metafile.inputs, ...sdks.metafile.inputs } };
+  return { inputs: { ...commands.metafile.inputs, ...libraries.metafile.inputs, ...sdks.metafile.inputs } };
 }
 
 /** Bundles the web console. index.html has no inline scripts or styles. @throws with esbuild's messages */

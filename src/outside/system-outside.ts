@@ -35,8 +35,9 @@ export function systemOutside(clock: Clock, random: Random, environment: NodeJS.
     listen: listenHttp,
     getLocal,
     readSnapshot: resticReader(environment),
-    openRepository,
-    cheapKeyFor,
+    // The CLI loads a module on its first use, and its help must not load this one's schemas.
+    openRepository: (...args) => openRepository(...args),
+    cheapKeyFor: (...args) => cheapKeyFor(...args),
     makeKeyPair,
   };
 }

@@ -16,7 +16,7 @@ import { discoveryOf, kubeconfigOf, startServer } from '../support/kube/api-serv
 import { type Figure, print, withinLimits } from './figures.ts';
 
 const ROUNDS = 7;
-const HELP_LIMIT_MILLIS = 600;
+const HELP_LIMIT_MILLIS = 250;
 
 const root = join(import.meta.dirname, '../..');
 const work = await mkdtemp(join(tmpdir(), 'antipode-bench-cli-'));

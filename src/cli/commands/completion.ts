@@ -3,14 +3,15 @@
  * (`__complete WORD…`): one candidate per line, with its description after a tab, followed by a directive for the
  * shell.
  */
+
 import { Argument, Command, type Option } from 'commander';
-import { type KubeObject } from '../../api/object.ts';
+import type { KubeObject } from '../../api/object.ts';
 import { drExecutionKind } from '../../api/v1alpha1/dr-execution.ts';
 import { drScenarioKind } from '../../api/v1alpha1/dr-scenario.ts';
+import type { KindDefinition } from '../../api/v1alpha1/kind-definition.ts';
 import { recoveryPointKind } from '../../api/v1alpha1/recovery-point.ts';
 import { storedPoint, storedScenario } from '../../api/v1alpha1/stored.ts';
 import { resourceOf } from '../../controllers/resources.ts';
-import type { ResourceType } from '../../system/kube/cluster.ts';
 import {
   type AddCommand,
   type CommonOptions,
@@ -35,14 +36,14 @@ interface Candidates {
   readonly isFile?: true;
 }
 
-/** The resource type to list for each argument or option name. */
-const RESOURCE_BY_ARGUMENT: ReadonlyMap<string, ResourceType> = new Map([
-  ['scenario', resourceOf(drScenarioKind)],
+/** The kind to list for each argument or option name. The help must not load their schemas. */
+const KIND_BY_ARGUMENT: ReadonlyMap<string, () => KindDefinition> = new Map([
+  ['scenario', () => drScenarioKind],
   // Regions are taken from the scenario, because not all users may list RegionHealths.
-  ['region', resourceOf(drScenarioKind)],
-  ['from', resourceOf(drScenarioKind)],
-  ['execution', resourceOf(drExecutionKind)],
-  ['point', resourceOf(recoveryPointKind)],
+  ['region', () => drScenarioKind],
+  ['from', () => drScenarioKind],
+  ['execution', () => drExecutionKind],
+  ['point', () => recoveryPointKind],
 ]);
 
 /** @param words the arguments after the program name; the last one is incomplete */
@@ -110,7 +111,8 @@ async function namesFromCluster(
   words: readonly string[],
   cli: CliContext,
 ): Promise<Candidates> {
-  const type = RESOURCE_BY_ARGUMENT.get(argumentName);
+  const kind = KIND_BY_ARGUMENT.get(argumentName)?.();
+  const type = kind && resourceOf(kind);
   if (type === undefined)
     return ['file', 'filename', 'key', 'kubeconfig'].includes(argumentName)
       ? { lines: [], isFile: true }

@@ -26,8 +26,6 @@ import { json, line, table } from '../output/table.ts';
 import { listStoredPoints } from '../recover/store-commands.ts';
 import { type StoreOptions, withStoreOptions } from '../recover/store-options.ts';
 
-const POINTS = resourceOf(recoveryPointKind);
-
 interface PointLine
   extends Pick<
     RecoveryPointStatus,
@@ -67,7 +65,7 @@ async function pointsOf(
   { namespace, name: scenario }: ScenarioKey,
   signal: AbortSignal,
 ): Promise<readonly PointLine[]> {
-  const { items } = await objective.list(POINTS, { namespace }, signal);
+  const { items } = await objective.list(resourceOf(recoveryPointKind), { namespace }, signal);
   const lines = items.flatMap((object): readonly PointLine[] => {
     const parsed = parseResource(object, { spec: recoveryPointSpec, status: recoveryPointStatus });
     if (parsed.kind === 'invalid' || parsed.spec.scenario !== scenario) return [];
