@@ -19,12 +19,9 @@ export async function prepareMove(context: RestoreContext, signal: AbortSignal):
   const { plan, steps, execution, isDryRun } = context.world;
   if (isDryRun === true) return dryRun(context, signal);
   const isForced = execution.spec.skipPreflight === true || execution.spec.control?.skip !== undefined;
-  const stopsHealthySource =
-    hasTrait(plan, 'isUrgent') &&
-    plan.sourceVerdict === 'Healthy' &&
-    plan.move?.continues !== true &&
-    fencesSource(steps);
-  const mayWait = (stopsHealthySource || hasTrait(plan, 'isOptional')) && !isForced;
+  const stopsSource = hasTrait(plan, 'isUrgent') && plan.move?.continues !== true && fencesSource(steps);
+  const stopsHealthySource = stopsSource && plan.sourceVerdict === 'Healthy';
+  const mayWait = (stopsSource || hasTrait(plan, 'isOptional')) && !isForced;
   const mismatch = mayWait && (await moverMismatch(context.point.manifest, context.target, signal));
   if (mismatch) return { kind: 'failed', message: `nothing was changed: ${mismatch}` };
   const notes = await settleTarget(context, signal);

@@ -55,3 +55,21 @@ export function parseSettings(configMap: KubeObject | undefined): MoverSettings 
 
 export const notEnabledIn = (region: string): string =>
   `the mover is not enabled in ${region}: install the chart there with mover.enabled=true`;
+
+/**
+ * A mover refuses the tasks of another release series. A tag that is not an earlier version may be the user's own.
+ * @param series the operator's, such as `0.6`
+ * @returns the cause and the fix
+ */
+export function versionProblem(
+  { version, image }: Pick<MoverSettings, 'version' | 'image'>,
+  series: string,
+  region: string,
+): string | undefined {
+  const problem = (found: string, remedy: string): string =>
+    `the mover in ${region} has version ${found}, so Antipode ${series} cannot restore volumes there. ${remedy} in that region`;
+  if (version && !version.startsWith(`${series}.`)) return problem(version, 'Install the matching chart');
+  const [, tag, tagSeries = ''] = /:v?((\d+\.\d+)\.\d+)(?:[-@][^/]*)?$/.exec(image) ?? [];
+  const isEarlier = tag !== undefined && tagSeries.localeCompare(series, 'en', { numeric: true }) < 0;
+  return isEarlier ? problem(tag, 'Remove the chart value image.tag') : undefined;
+}

@@ -10,7 +10,12 @@ import {
   repositoryLocation,
   repositoryPassword,
 } from '../../../domain/data/mover/repository.ts';
-import { type MoverSettings, notEnabledIn, parseSettings } from '../../../domain/data/mover/settings.ts';
+import {
+  type MoverSettings,
+  notEnabledIn,
+  parseSettings,
+  versionProblem,
+} from '../../../domain/data/mover/settings.ts';
 import type { Connection } from '../../../domain/data/mover/task.ts';
 import { MOVER_NAME, MOVER_NAMESPACE } from '../../../domain/objects/own-names.ts';
 import {
@@ -75,15 +80,14 @@ export async function settingsIn(region: Cluster, signal: AbortSignal): Promise<
   );
 }
 
-/** A mover refuses the tasks of another release series. @returns the cause and the fix. @throws KubeError */
+/** @returns why the region's mover cannot restore the point's volumes, with the fix. @throws KubeError */
 export async function moverMismatch(
   { volumes = [] }: OpenPoint['manifest'],
   region: Cluster,
   signal: AbortSignal,
 ): Promise<string | undefined> {
-  const version = volumes.some(({ restic }) => restic) && (await settingsIn(region, signal))?.version;
-  if (!version || version.startsWith(`${RELEASE_SERIES}.`)) return undefined;
-  return `the mover in ${region.name} has version ${version}, so Antipode ${RELEASE_SERIES} cannot restore volumes there. Install the matching chart in that region`;
+  const settings = volumes.some(({ restic }) => restic) ? await settingsIn(region, signal) : undefined;
+  return settings && versionProblem(settings, RELEASE_SERIES, region.name);
 }
 
 /** @returns why no mover can run in the region, with the fix. @throws KubeError, StoreError */
