@@ -2,12 +2,12 @@
 
 import { z } from 'zod';
 import { API_VERSION } from '../../src/api/v1alpha1/common.ts';
-import { drExecutionKind, drExecutionSpec, drExecutionStatus } from '../../src/api/v1alpha1/dr-execution.ts';
+import { drExecutionKind, drExecutionSpec } from '../../src/api/v1alpha1/dr-execution.ts';
 import type { Control, InspectRequest } from '../../src/api/v1alpha1/dr-execution-control.ts';
-import { drScenarioSpec, drScenarioStatus } from '../../src/api/v1alpha1/dr-scenario.ts';
+import { drScenarioKind } from '../../src/api/v1alpha1/dr-scenario.ts';
 import { isDraft } from '../../src/api/v1alpha1/draft-name.ts';
-import { recoveryPointSpec, recoveryPointStatus } from '../../src/api/v1alpha1/recovery-point.ts';
-import { regionHealthSpec, regionHealthStatus } from '../../src/api/v1alpha1/region-health.ts';
+import { recoveryPointKind } from '../../src/api/v1alpha1/recovery-point.ts';
+import { regionHealthKind } from '../../src/api/v1alpha1/region-health.ts';
 import type { ReportFormat } from '../../src/api/v1alpha1/report-config-map.ts';
 import { fromRfc3339, type Instant, instant } from '../../src/domain/base/time.ts';
 import type { Liveness } from '../../src/domain/executions/liveness/liveness.ts';
@@ -111,12 +111,12 @@ const createdAt = ({ metadata }: Item): Instant => fromRfc3339(metadata.creation
 function collections(onChange: () => void) {
   return {
     regionhealths: collection(
-      { spec: regionHealthSpec, status: regionHealthStatus },
+      regionHealthKind,
       ({ metadata: { name } }, _spec, status): RegionObject => ({ name, status }),
       onChange,
     ),
     drscenarios: collection(
-      { spec: drScenarioSpec, status: drScenarioStatus },
+      drScenarioKind,
       ({ metadata: { namespace, name, uid, deletionTimestamp } }, spec, status): ScenarioObject => ({
         uid,
         ...(deletionTimestamp !== undefined && { isBeingDeleted: true }),
@@ -128,7 +128,7 @@ function collections(onChange: () => void) {
       onChange,
     ),
     drexecutions: collection(
-      { spec: drExecutionSpec, status: drExecutionStatus },
+      drExecutionKind,
       (one, spec, status): ConsoleExecution => {
         const { namespace, name } = one.metadata;
         return { namespace, name, createdAt: createdAt(one), spec, status };
@@ -136,7 +136,7 @@ function collections(onChange: () => void) {
       onChange,
     ),
     recoverypoints: collection(
-      { spec: recoveryPointSpec, status: recoveryPointStatus },
+      recoveryPointKind,
       ({ metadata: { namespace, name } }, { scenario, keep }, { missing }): ConsolePoint => ({
         namespace,
         name,

@@ -4,8 +4,6 @@ import {
   type DRExecutionSpec,
   type DRExecutionStatus,
   drExecutionKind,
-  drExecutionSpec,
-  drExecutionStatus,
 } from '../api/v1alpha1/dr-execution.ts';
 import { parseResource } from '../api/v1alpha1/parse.ts';
 import { storedExecution } from '../api/v1alpha1/stored.ts';
@@ -49,7 +47,7 @@ export async function executionsOf(
 }
 
 function executionView(object: KubeObject): readonly ExecutionView[] {
-  const parsed = parseResource(object, { spec: drExecutionSpec, status: drExecutionStatus });
+  const parsed = parseResource(object, drExecutionKind);
   if (parsed.kind === 'invalid') return [];
   const { name, labels } = object.metadata;
   const { spec, status } = parsed;

@@ -2,8 +2,8 @@
 
 import { at } from '../api/fields.ts';
 import type { KubeObject } from '../api/object.ts';
-import { drExecutionSpec, drExecutionStatus } from '../api/v1alpha1/dr-execution.ts';
-import { drScenarioSpec, drScenarioStatus } from '../api/v1alpha1/dr-scenario.ts';
+import { drExecutionKind } from '../api/v1alpha1/dr-execution.ts';
+import { drScenarioKind } from '../api/v1alpha1/dr-scenario.ts';
 import { isDraft } from '../api/v1alpha1/draft-name.ts';
 import { parseResource } from '../api/v1alpha1/parse.ts';
 import { regionHealthSpec } from '../api/v1alpha1/region-health.ts';
@@ -66,7 +66,7 @@ export const parsedScenarios = (objects: readonly KubeObject[]): readonly Scenar
   objects
     .filter(({ metadata }) => !isDraft(metadata) && metadata.deletionTimestamp === undefined)
     .flatMap((object) => {
-      const parsed = parseResource(object, { spec: drScenarioSpec, status: drScenarioStatus });
+      const parsed = parseResource(object, drScenarioKind);
       const { namespace = '', name, uid, labels } = object.metadata;
       const spec = parsed.kind === 'valid' ? parsed.spec : parsed.status.acceptedSpec;
       return spec === undefined ? [] : { namespace, name, uid, labels, spec, status: parsed.status };
@@ -107,11 +107,7 @@ export function createRegionOrder({ watched, clusters, clock, queue }: RegionOrd
         .some((object) =>
           at(object, 'spec', 'group') === undefined
             ? at(object, 'spec', 'partOf') === undefined && isStartingAlone(object, clock.now())
-            : isStartingOthers(
-                keyText(scenario),
-                parseResource(object, { spec: drExecutionSpec, status: drExecutionStatus }).status,
-                clock.now(),
-              ),
+            : isStartingOthers(keyText(scenario), parseResource(object, drExecutionKind).status, clock.now()),
         ),
     standingOf: (scenario, own) => {
       const key = keyText(scenario);

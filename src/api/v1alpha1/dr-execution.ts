@@ -319,7 +319,7 @@ export const drExecutionStatus = z.object({
 });
 export type DRExecutionStatus = z.infer<typeof drExecutionStatus>;
 
-export const drExecutionKind: KindDefinition = {
+export const drExecutionKind: KindDefinition<DRExecutionSpec, DRExecutionStatus> = {
   kind: 'DRExecution',
   plural: 'drexecutions',
   singular: 'drexecution',

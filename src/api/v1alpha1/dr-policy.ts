@@ -152,7 +152,7 @@ export const drPolicyStatus = z.object({
 });
 export type DRPolicyStatus = z.infer<typeof drPolicyStatus>;
 
-export const drPolicyKind: KindDefinition = {
+export const drPolicyKind: KindDefinition<DRPolicySpec, DRPolicyStatus> = {
   kind: 'DRPolicy',
   plural: 'drpolicies',
   singular: 'drpolicy',

@@ -276,7 +276,7 @@ export const drScenarioStatus = z.object({
 });
 export type DRScenarioStatus = z.infer<typeof drScenarioStatus>;
 
-export const drScenarioKind: KindDefinition = {
+export const drScenarioKind: KindDefinition<DRScenarioSpec, DRScenarioStatus> = {
   kind: 'DRScenario',
   plural: 'drscenarios',
   singular: 'drscenario',

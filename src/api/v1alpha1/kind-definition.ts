@@ -18,15 +18,15 @@ interface PrinterColumn {
 }
 
 /** Everything about a kind that is not its schema; the generator turns this into a CustomResourceDefinition. */
-export interface KindDefinition {
+export interface KindDefinition<Spec = unknown, Status = unknown> {
   readonly kind: string;
   readonly plural: string;
   readonly singular: string;
   readonly shortNames: readonly string[];
   readonly scope: 'Namespaced' | 'Cluster';
   readonly description: string;
-  readonly spec: z.ZodType;
-  readonly status: z.ZodType;
+  readonly spec: z.ZodType<Spec>;
+  readonly status: z.ZodType<Status>;
   /** The API server adds defaults only within lists, so CEL rules must allow for absent fields. */
   readonly omitsDefaults?: true;
   /** CEL rules on the whole object, e.g. limits on metadata.name. */

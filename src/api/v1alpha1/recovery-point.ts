@@ -44,7 +44,7 @@ export const recoveryPointStatus = z.object({
 });
 export type RecoveryPointStatus = z.infer<typeof recoveryPointStatus>;
 
-export const recoveryPointKind: KindDefinition = {
+export const recoveryPointKind: KindDefinition<z.infer<typeof recoveryPointSpec>, RecoveryPointStatus> = {
   kind: 'RecoveryPoint',
   plural: 'recoverypoints',
   singular: 'recoverypoint',

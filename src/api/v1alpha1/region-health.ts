@@ -311,7 +311,7 @@ export const regionHealthStatus = z.object({
 });
 export type RegionHealthStatus = z.infer<typeof regionHealthStatus>;
 
-export const regionHealthKind: KindDefinition = {
+export const regionHealthKind: KindDefinition<RegionHealthSpec, RegionHealthStatus> = {
   kind: 'RegionHealth',
   plural: 'regionhealths',
   singular: 'regionhealth',

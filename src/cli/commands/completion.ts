@@ -37,7 +37,7 @@ interface Candidates {
 }
 
 /** The kind to list for each argument or option name. The help must not load their schemas. */
-const KIND_BY_ARGUMENT: ReadonlyMap<string, () => KindDefinition> = new Map([
+const KIND_BY_ARGUMENT = new Map<string, () => KindDefinition>([
   ['scenario', () => drScenarioKind],
   // Regions are taken from the scenario, because not all users may list RegionHealths.
   ['region', () => drScenarioKind],

@@ -3,12 +3,7 @@
 import { at } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { drPolicyKind } from '../../api/v1alpha1/dr-policy.ts';
-import {
-  type DRScenarioSpec,
-  drScenarioKind,
-  drScenarioSpec,
-  drScenarioStatus,
-} from '../../api/v1alpha1/dr-scenario.ts';
+import { type DRScenarioSpec, drScenarioKind, drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { parseResource } from '../../api/v1alpha1/parse.ts';
 import { storedRegion } from '../../api/v1alpha1/stored.ts';
 import { type Gathered, gatherPolicy, type PolicyInputs } from '../../controllers/dr-policy/gather.ts';
@@ -211,7 +206,7 @@ async function previewScenario(
     if (error.denial !== 'rbac' && !isRejection(error)) throw error;
     if (error.denial !== 'rbac') return reject(error.message);
   }
-  const parsed = parseResource(merged ?? manifest, { spec: drScenarioSpec, status: drScenarioStatus });
+  const parsed = parseResource(merged ?? manifest, drScenarioKind);
   if (parsed.kind === 'invalid') return reject(parsed.message);
   const after = parsed.spec;
   const rejections = specRejections(after).map(({ message }) => message);

@@ -2,12 +2,7 @@
 
 import { definedFields } from '../../api/fields.ts';
 import { parseResource } from '../../api/v1alpha1/parse.ts';
-import {
-  type RecoveryPointStatus,
-  recoveryPointKind,
-  recoveryPointSpec,
-  recoveryPointStatus,
-} from '../../api/v1alpha1/recovery-point.ts';
+import { type RecoveryPointStatus, recoveryPointKind } from '../../api/v1alpha1/recovery-point.ts';
 import { resourceOf } from '../../controllers/resources.ts';
 import type { Instant } from '../../domain/base/time.ts';
 import { newestFirst } from '../../domain/data/points/point-order.ts';
@@ -67,7 +62,7 @@ async function pointsOf(
 ): Promise<readonly PointLine[]> {
   const { items } = await objective.list(resourceOf(recoveryPointKind), { namespace }, signal);
   const lines = items.flatMap((object): readonly PointLine[] => {
-    const parsed = parseResource(object, { spec: recoveryPointSpec, status: recoveryPointStatus });
+    const parsed = parseResource(object, recoveryPointKind);
     if (parsed.kind === 'invalid' || parsed.spec.scenario !== scenario) return [];
     const { capturedAt = '', sequence, verifiedAt, provenAt, data, bytes, size } = parsed.status;
     const { missing, damage, sourceRegion } = parsed.status;

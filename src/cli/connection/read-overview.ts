@@ -1,10 +1,10 @@
 /** Reads the scenarios, executions, groups and regions from the objective cluster. */
 import type { KubeObject } from '../../api/object.ts';
-import { drExecutionKind, drExecutionSpec, drExecutionStatus } from '../../api/v1alpha1/dr-execution.ts';
-import { drScenarioSpec, drScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
+import { drExecutionKind } from '../../api/v1alpha1/dr-execution.ts';
+import { drScenarioKind } from '../../api/v1alpha1/dr-scenario.ts';
 import { isDraft } from '../../api/v1alpha1/draft-name.ts';
 import { type Parsed, parseResource } from '../../api/v1alpha1/parse.ts';
-import { regionHealthKind, regionHealthSpec, regionHealthStatus } from '../../api/v1alpha1/region-health.ts';
+import { regionHealthKind } from '../../api/v1alpha1/region-health.ts';
 import { resourceOf } from '../../controllers/resources.ts';
 import { alike } from '../../domain/base/alike.ts';
 import { isEndPhase } from '../../domain/records/journal/ended.ts';
@@ -47,9 +47,7 @@ export async function readFacts(
   ]);
   const parsed = items
     .filter(({ metadata }) => (name === undefined ? !isDraft(metadata) : metadata.name === name))
-    .map((object) =>
-      withName(object, parseResource(object, { spec: drScenarioSpec, status: drScenarioStatus })),
-    );
+    .map((object) => withName(object, parseResource(object, drScenarioKind)));
   const scenarios = parsed.flatMap((one) => {
     // The operator continues with the accepted spec, so the scenario can still fail over.
     const spec = one.kind === 'valid' ? one.spec : one.status.acceptedSpec;
@@ -97,7 +95,7 @@ export type ReadExecution = ExecutionObject & { readonly object: KubeObject };
 
 /** Undefined when it is of a version that cannot be read. */
 export function executionOf(object: KubeObject): ReadExecution | undefined {
-  const found = withName(object, parseResource(object, { spec: drExecutionSpec, status: drExecutionStatus }));
+  const found = withName(object, parseResource(object, drExecutionKind));
   return found.kind === 'valid' ? found : undefined;
 }
 
@@ -116,7 +114,7 @@ async function readRegions(objective: Cluster, signal: AbortSignal): Promise<Rea
     const { items } = await objective.list(REGIONS, {}, signal);
     const value = items.map((object) => ({
       name: object.metadata.name,
-      status: parseResource(object, { spec: regionHealthSpec, status: regionHealthStatus }).status,
+      status: parseResource(object, regionHealthKind).status,
     }));
     return { value, notes: [] };
   } catch (error) {

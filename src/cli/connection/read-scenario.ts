@@ -4,8 +4,6 @@ import {
   type DRScenarioSpec,
   type DRScenarioStatus,
   drScenarioKind,
-  drScenarioSpec,
-  drScenarioStatus,
 } from '../../api/v1alpha1/dr-scenario.ts';
 import { GRAPH_KEY, graphConfigMapName } from '../../api/v1alpha1/graph-config-map.ts';
 import { type Parsed, parseResource } from '../../api/v1alpha1/parse.ts';
@@ -31,7 +29,7 @@ export async function readScenario(
   signal: AbortSignal,
 ): Promise<Scenario | undefined> {
   const object = await objective.get(SCENARIOS, key, signal);
-  return object && parseResource(object, { spec: drScenarioSpec, status: drScenarioStatus });
+  return object && parseResource(object, drScenarioKind);
 }
 
 /** Notes that replication is reversed, for commands that list objects. */

@@ -4,18 +4,8 @@ import { arrayAt, type Fields, fieldsAt, isFields, pick, textAt, withoutNulls } 
 import { parseYaml } from '../../api/kubernetes-yaml.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { API_VERSION } from '../../api/v1alpha1/common.ts';
-import {
-  type DRPolicySpec,
-  drPolicyKind,
-  drPolicySpec,
-  drPolicyStatus,
-} from '../../api/v1alpha1/dr-policy.ts';
-import {
-  type DRScenarioSpec,
-  drScenarioKind,
-  drScenarioSpec,
-  drScenarioStatus,
-} from '../../api/v1alpha1/dr-scenario.ts';
+import { type DRPolicySpec, drPolicyKind } from '../../api/v1alpha1/dr-policy.ts';
+import { type DRScenarioSpec, drScenarioKind } from '../../api/v1alpha1/dr-scenario.ts';
 import { parseResource } from '../../api/v1alpha1/parse.ts';
 import type { CliContext } from '../context.ts';
 
@@ -54,7 +44,7 @@ interface FileOptions {
 export function readScenarioFile(text: string, options: FileOptions): ScenarioFile {
   const read = readObject(text, drScenarioKind.kind, options);
   if (read.kind === 'invalid') return read;
-  const parsed = parseResource(read.object, { spec: drScenarioSpec, status: drScenarioStatus });
+  const parsed = parseResource(read.object, drScenarioKind);
   return parsed.kind === 'invalid'
     ? invalid(`${options.name}: ${parsed.message}`)
     : { kind: 'scenario', object: read.object, spec: parsed.spec };
@@ -69,7 +59,7 @@ export function readPlannedFile(text: string, options: FileOptions): ScenarioFil
     return lacks(options.name, 'DRScenario or DRPolicy', documents);
   const read = readObject(text, drPolicyKind.kind, options);
   if (read.kind === 'invalid') return read;
-  const parsed = parseResource(read.object, { spec: drPolicySpec, status: drPolicyStatus });
+  const parsed = parseResource(read.object, drPolicyKind);
   return parsed.kind === 'invalid'
     ? invalid(`${options.name}: ${parsed.message}`)
     : { kind: 'policy', object: read.object, spec: parsed.spec };

@@ -5,14 +5,12 @@ import {
   type DRExecutionSpec,
   type DRExecutionStatus,
   drExecutionKind,
-  drExecutionSpec,
-  drExecutionStatus,
   type StepStatus,
 } from '../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { parseResource } from '../../api/v1alpha1/parse.ts';
 import type { DRExecutionReason } from '../../api/v1alpha1/reasons/dr-execution.ts';
-import { regionHealthKind, regionHealthSpec, regionHealthStatus } from '../../api/v1alpha1/region-health.ts';
+import { regionHealthKind } from '../../api/v1alpha1/region-health.ts';
 import { storedExecution } from '../../api/v1alpha1/stored.ts';
 import type { VolumeGuard } from '../../domain/data/mover/set-aside.ts';
 import { regionFactsOf } from '../../domain/executions/admission/admission-facts.ts';
@@ -92,7 +90,7 @@ export async function gather(
 ): Promise<World> {
   const object = await objective.get(resourceOf(drExecutionKind), key, signal);
   if (object === undefined || isGone(object)) return { kind: 'gone' };
-  const parsed = parseResource(object, { spec: drExecutionSpec, status: drExecutionStatus });
+  const parsed = parseResource(object, drExecutionKind);
   const { status } = parsed;
   // The status of another release may not parse, and would then look like that of a new execution.
   const ended = isEndPhase(storedExecution(object).status?.phase)
@@ -179,7 +177,7 @@ export async function regionFacts(
   const object =
     name === undefined ? undefined : await objective.get(resourceOf(regionHealthKind), { name }, signal);
   if (object === undefined) return NOT_OBSERVED;
-  const parsed = parseResource(object, { spec: regionHealthSpec, status: regionHealthStatus });
+  const parsed = parseResource(object, regionHealthKind);
   return parsed.kind === 'invalid' ? NOT_OBSERVED : regionFactsOf(parsed.status, parsed.spec);
 }
 

@@ -4,8 +4,6 @@ import {
   type DRScenarioSpec,
   type DRScenarioStatus,
   drScenarioKind,
-  drScenarioSpec,
-  drScenarioStatus,
 } from '../../api/v1alpha1/dr-scenario.ts';
 import { parseResource } from '../../api/v1alpha1/parse.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
@@ -30,7 +28,7 @@ export type ScenarioReader = (
 export const scenarioOf: ScenarioReader = async ({ namespace, spec }, objective, signal) => {
   const object = await objective.get(resourceOf(drScenarioKind), { namespace, name: spec.scenario }, signal);
   if (object === undefined || isGone(object)) return undefined;
-  const parsed = parseResource(object, { spec: drScenarioSpec, status: drScenarioStatus });
+  const parsed = parseResource(object, drScenarioKind);
   return {
     object,
     isDeleted: object.metadata.deletionTimestamp !== undefined,

@@ -5,14 +5,13 @@ import { truncateToSchema } from '../../api/truncate.ts';
 import {
   type DRPolicyStatus,
   drPolicyKind,
-  drPolicySpec,
   drPolicyStatus,
   type RegionCoverage,
 } from '../../api/v1alpha1/dr-policy.ts';
 import { drScenarioKind } from '../../api/v1alpha1/dr-scenario.ts';
 import { parseResource } from '../../api/v1alpha1/parse.ts';
 import type { DRPolicyReason } from '../../api/v1alpha1/reasons/dr-policy.ts';
-import { regionHealthKind, regionHealthSpec, regionHealthStatus } from '../../api/v1alpha1/region-health.ts';
+import { regionHealthKind } from '../../api/v1alpha1/region-health.ts';
 import { type ConditionUpdate, withConditions } from '../../domain/base/conditions.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
 import { seconds } from '../../domain/base/time.ts';
@@ -75,7 +74,7 @@ export function drPolicyReconciler(deps: DRPolicyDeps): Reconcile {
       inUse: new Map(),
       inventory: { read: createBackgroundRead(), graphs: new Map() },
     }));
-    const parsed = parseResource(object, { spec: drPolicySpec, status: drPolicyStatus });
+    const parsed = parseResource(object, drPolicyKind);
     const { updates, ...observed }: Result =
       parsed.kind === 'valid'
         ? await turns.run({ key: parsed.spec.source.region, limit: 1 }, signal, () =>
@@ -195,7 +194,7 @@ async function readRegions(objective: Cluster, signal: AbortSignal): Promise<rea
   const { items } = await objective.list(resourceOf(regionHealthKind), {}, signal);
   return items.map((object) => ({
     name: object.metadata.name,
-    status: parseResource(object, { spec: regionHealthSpec, status: regionHealthStatus }).status,
+    status: parseResource(object, regionHealthKind).status,
   }));
 }
 

@@ -1,15 +1,10 @@
 /** Reads all inputs of one scenario reconcile from the objective cluster. */
 
 import type { KubeObject } from '../../api/object.ts';
-import {
-  type DRScenarioSpec,
-  drScenarioKind,
-  drScenarioSpec,
-  drScenarioStatus,
-} from '../../api/v1alpha1/dr-scenario.ts';
+import { type DRScenarioSpec, drScenarioKind } from '../../api/v1alpha1/dr-scenario.ts';
 import { parseResource } from '../../api/v1alpha1/parse.ts';
-import { type Placement } from '../../api/v1alpha1/placement.ts';
-import { regionHealthKind, regionHealthSpec, regionHealthStatus } from '../../api/v1alpha1/region-health.ts';
+import type { Placement } from '../../api/v1alpha1/placement.ts';
+import { regionHealthKind } from '../../api/v1alpha1/region-health.ts';
 import { millis, parseDuration } from '../../domain/base/time.ts';
 import { asHistory, inStoreOf, wasVerified } from '../../domain/data/points/point-data.ts';
 import { regionFactsOf } from '../../domain/executions/admission/admission-facts.ts';
@@ -43,10 +38,7 @@ export async function gather(
   const object = await objective.get(resourceOf(drScenarioKind), key, signal);
   if (object === undefined || isGone(object)) return { kind: 'gone' };
   const identity = { namespace: key.namespace ?? '', name: key.name };
-  const { parsed, storeProblem } = withStore(
-    parseResource(object, { spec: drScenarioSpec, status: drScenarioStatus }),
-    stores,
-  );
+  const { parsed, storeProblem } = withStore(parseResource(object, drScenarioKind), stores);
   const [regions, executions, points, names, region, keyring] = await Promise.all([
     objective.list(resourceOf(regionHealthKind), {}, signal),
     executionsOf(identity, objective, signal),
@@ -131,7 +123,7 @@ function hasDnsRecords(parsed: ScenarioInputs['parsed']): boolean {
 }
 
 function regionView(object: KubeObject): readonly (readonly [string, RegionView])[] {
-  const parsed = parseResource(object, { spec: regionHealthSpec, status: regionHealthStatus });
+  const parsed = parseResource(object, regionHealthKind);
   if (parsed.kind === 'invalid') return [];
   const { spec, status } = parsed;
   const view: RegionView = {

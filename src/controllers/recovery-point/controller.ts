@@ -2,14 +2,9 @@
 
 import { at } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
-import { drScenarioKind, drScenarioSpec, drScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
+import { drScenarioKind } from '../../api/v1alpha1/dr-scenario.ts';
 import { parseResource } from '../../api/v1alpha1/parse.ts';
-import {
-  POINT_FINALIZER,
-  recoveryPointKind,
-  recoveryPointSpec,
-  recoveryPointStatus,
-} from '../../api/v1alpha1/recovery-point.ts';
+import { POINT_FINALIZER, recoveryPointKind } from '../../api/v1alpha1/recovery-point.ts';
 import { minutes } from '../../domain/base/time.ts';
 import { keptPoints } from '../../domain/data/points/last-good-data.ts';
 import { inStoreOf, isVerified } from '../../domain/data/points/point-data.ts';
@@ -35,7 +30,7 @@ export function recoveryPointReconciler(deps: RemovalDeps & Deps<'cachedObjectiv
     if (cached !== undefined && isSettled(cached)) return done;
     const object = await deps.objective.get(resourceOf(recoveryPointKind), key, signal);
     if (object === undefined) return done;
-    const parsed = parseResource(object, { spec: recoveryPointSpec, status: recoveryPointStatus });
+    const parsed = parseResource(object, recoveryPointKind);
     if (parsed.kind === 'invalid') return done;
     const { spec, status } = parsed;
     const owner = await scenarioOf(key, spec.scenario, deps.objective, signal);
@@ -56,7 +51,7 @@ async function scenarioOf(
   const object = await objective.get(resourceOf(drScenarioKind), scenarioKey, signal);
   if (object === undefined || object.metadata.deletionTimestamp !== undefined)
     return { scenarioKey, scenario: undefined };
-  const { status } = parseResource(object, { spec: drScenarioSpec, status: drScenarioStatus });
+  const { status } = parseResource(object, drScenarioKind);
   const points = [...(status.recoveryPoints ?? []), ...(status.missingPoints ?? [])];
   const scenario: ScenarioView = {
     uid: object.metadata.uid ?? '',

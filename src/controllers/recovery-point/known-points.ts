@@ -9,12 +9,7 @@ import type { DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import type { MissingPoint, PointStatus } from '../../api/v1alpha1/dr-scenario-points.ts';
 import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
 import { parseResource } from '../../api/v1alpha1/parse.ts';
-import {
-  type RecoveryPointStatus,
-  recoveryPointKind,
-  recoveryPointSpec,
-  recoveryPointStatus,
-} from '../../api/v1alpha1/recovery-point.ts';
+import { type RecoveryPointStatus, recoveryPointKind } from '../../api/v1alpha1/recovery-point.ts';
 import { awaitsConfirmation, keptPoints } from '../../domain/data/points/last-good-data.ts';
 import { asHistory, isOfSource, isSameStore, isVerified } from '../../domain/data/points/point-data.ts';
 import { newestVerified } from '../../domain/executions/protection/verified-points.ts';
@@ -150,7 +145,7 @@ export function withoutDeleted(
 }
 
 function pointObject(object: KubeObject, kept: readonly string[]): PointObject {
-  const parsed = parseResource(object, { spec: recoveryPointSpec, status: recoveryPointStatus });
+  const parsed = parseResource(object, recoveryPointKind);
   const keep = parsed.kind === 'valid' ? parsed.spec.keep : undefined;
   const { name, deletionTimestamp } = object.metadata;
   return {

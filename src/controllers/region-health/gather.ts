@@ -5,8 +5,6 @@ import {
   type RegionHealthSpec,
   type RegionHealthStatus,
   regionHealthKind,
-  regionHealthSpec,
-  regionHealthStatus,
 } from '../../api/v1alpha1/region-health.ts';
 import type { Clock, Instant, Tick } from '../../domain/base/time.ts';
 import {
@@ -67,7 +65,7 @@ export interface RegionCheckResults {
 export async function readSubject(key: Key, objective: Cluster, signal: AbortSignal): Promise<Subject> {
   const object = await objective.get(resourceOf(regionHealthKind), key, signal, { isUrgent: true });
   if (object === undefined || object.metadata.deletionTimestamp !== undefined) return { kind: 'gone' };
-  const parsed = parseResource(object, { spec: regionHealthSpec, status: regionHealthStatus });
+  const parsed = parseResource(object, regionHealthKind);
   const { generation, status } = parsed;
   const invalid = (message: string): Subject => ({ kind: 'invalid', object, generation, status, message });
   if (parsed.kind === 'invalid') return invalid(parsed.message);

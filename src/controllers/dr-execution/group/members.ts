@@ -5,8 +5,6 @@ import { API_VERSION } from '../../../api/v1alpha1/common.ts';
 import {
   type DRExecutionStatus,
   drExecutionKind,
-  drExecutionSpec,
-  drExecutionStatus,
   type StepStatus,
 } from '../../../api/v1alpha1/dr-execution.ts';
 import type { GroupSpec } from '../../../api/v1alpha1/dr-execution-group.ts';
@@ -64,7 +62,7 @@ function memberKey({ object }: Execution, step: StepStatus): ScenarioName {
 /** @throws KubeError */
 async function readMember(step: StepStatus, { execution, deps }: GroupPass, signal: AbortSignal) {
   const object = await deps.cachedObjective.get(EXECUTIONS, memberKey(execution, step), signal);
-  return object && parseResource(object, { spec: drExecutionSpec, status: drExecutionStatus });
+  return object && parseResource(object, drExecutionKind);
 }
 
 export interface Member {

@@ -1,7 +1,7 @@
 /** Admits a group itself, and plans its journal. Its scenarios are admitted later, each under its own rules. */
 
 import type { KubeObject } from '../../../api/object.ts';
-import { drExecutionSpec, drExecutionStatus, type StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
+import { drExecutionKind, type StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import { type GroupSpec, MAX_JOINT_NAMESPACES } from '../../../api/v1alpha1/dr-execution-group.ts';
 import { parseResource } from '../../../api/v1alpha1/parse.ts';
 import type { DRExecutionReason } from '../../../api/v1alpha1/reasons/dr-execution.ts';
@@ -129,7 +129,7 @@ function rivalOf(
       (object) =>
         object.metadata.namespace === namespace && storedExecution(object).spec?.group !== undefined,
     )
-    .map((object) => parseResource(object, { spec: drExecutionSpec, status: drExecutionStatus }))
+    .map((object) => parseResource(object, drExecutionKind))
     .find(
       (other) =>
         other.kind === 'valid' &&

@@ -8,7 +8,7 @@ import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
 import type { KubeObject } from '../../../api/object.ts';
 import { FIELD_MANAGER } from '../../../api/ownership.ts';
-import { drExecutionKind, drExecutionSpec, drExecutionStatus } from '../../../api/v1alpha1/dr-execution.ts';
+import { drExecutionKind } from '../../../api/v1alpha1/dr-execution.ts';
 import type { EvidenceStatus } from '../../../api/v1alpha1/dr-execution-report.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { StoreSpec } from '../../../api/v1alpha1/dr-scenario-store.ts';
@@ -30,7 +30,7 @@ import { CONFIG_MAPS } from '../../../system/kube/resource-types.ts';
 import { type Store, StoreError } from '../../../system/store/store.ts';
 import { resourceOf } from '../../resources.ts';
 import { hasReportedRun } from '../admission/earlier-run.ts';
-import { type Execution } from '../gather.ts';
+import type { Execution } from '../gather.ts';
 import { reportSpecOf } from '../group/group-status.ts';
 import { scenarioOfStep } from '../group/members.ts';
 import { scenarioOf } from '../scenario-of.ts';
@@ -49,7 +49,7 @@ export function evidenceReconciler(deps: EvidenceDeps): Reconcile {
   return async (key, signal) => {
     const object = await deps.objective.get(resourceOf(drExecutionKind), key, signal);
     if (object === undefined) return done;
-    const parsed = parseResource(object, { spec: drExecutionSpec, status: drExecutionStatus });
+    const parsed = parseResource(object, drExecutionKind);
     const { status, generation } = parsed;
     if (status.evidence?.state !== 'Waiting') return done;
     const setEvidence = (evidence: EvidenceStatus) => publishEvidence(parsed, evidence, deps, signal);

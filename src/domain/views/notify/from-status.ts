@@ -1,11 +1,7 @@
 /** Derives all notifications from the current status of one object. Pure. */
 
 import type { KubeObject } from '../../../api/object.ts';
-import {
-  type DRScenarioStatus,
-  drScenarioSpec,
-  drScenarioStatus,
-} from '../../../api/v1alpha1/dr-scenario.ts';
+import { type DRScenarioStatus, drScenarioKind } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { NotifyEvent } from '../../../api/v1alpha1/dr-scenario-notify.ts';
 import { parseResource } from '../../../api/v1alpha1/parse.ts';
 import type { DRScenarioReason } from '../../../api/v1alpha1/reasons/dr-scenario.ts';
@@ -29,7 +25,7 @@ const WAITING_REASONS: readonly (string | undefined)[] = [
 ] satisfies readonly DRScenarioReason[];
 
 export function scenarioNotifications(scenario: KubeObject): readonly StatusNotification[] {
-  const parsed = parseResource(scenario, { spec: drScenarioSpec, status: drScenarioStatus });
+  const parsed = parseResource(scenario, drScenarioKind);
   const { status } = parsed;
   const spec = parsed.kind === 'valid' ? parsed.spec : status.acceptedSpec;
   if (spec === undefined) return [];

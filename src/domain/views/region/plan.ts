@@ -4,8 +4,7 @@ import type { GroupSpec } from '../../../api/v1alpha1/dr-execution-group.ts';
 import {
   type DRPolicySpec,
   type DRPolicyStatus,
-  drPolicySpec,
-  drPolicyStatus,
+  drPolicyKind,
   type RegionCoverage,
 } from '../../../api/v1alpha1/dr-policy.ts';
 import { parseResource } from '../../../api/v1alpha1/parse.ts';
@@ -273,7 +272,7 @@ function withoutScenario(
 
 export const parsedPolicies = (objects: readonly KubeObject[]): readonly PolicyObject[] =>
   objects.flatMap((object) => {
-    const parsed = parseResource(object, { spec: drPolicySpec, status: drPolicyStatus });
+    const parsed = parseResource(object, drPolicyKind);
     const { namespace = '', name } = object.metadata;
     return parsed.kind === 'valid' ? { namespace, name, spec: parsed.spec, status: parsed.status } : [];
   });
