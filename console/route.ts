@@ -3,16 +3,13 @@
  * `#/change/…` open the wizard. `#/failover/…` is the scenario page with the failover dialog open, and `#/failovers`
  * is the page of the region that is down, like `#/region/<name>`. Pure.
  */
+import type { NamespacedName } from '../src/domain/records/scenario/replicator-subjects.ts';
 
-interface Named {
-  readonly namespace: string;
-  readonly name: string;
-}
 type Page = 'scenario' | 'failover' | 'execution' | 'change';
 export type Route =
   | { readonly page: 'overview' | 'failovers' | 'new' }
   | { readonly page: 'region'; readonly name: string }
-  | ({ readonly page: Page } & Named);
+  | ({ readonly page: Page } & NamespacedName);
 
 export function routeOf(hash: string): Route {
   const [page, namespace, name] = hash.replace(/^#\/?/, '').split('/').map(decoded);
@@ -36,7 +33,7 @@ function decoded(part: string): string {
 export const regionHref = (name: string): string => `#/region/${encodeURIComponent(name)}`;
 const href =
   (page: Page) =>
-  ({ namespace, name }: Named): string =>
+  ({ namespace, name }: NamespacedName): string =>
     `#/${page}/${encodeURIComponent(namespace)}/${encodeURIComponent(name)}`;
 export const scenarioHref = href('scenario');
 export const failoverHref = href('failover');

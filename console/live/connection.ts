@@ -13,7 +13,7 @@ export interface ConnectionMonitor {
   readonly lost: () => string | undefined;
 }
 
-interface ConnectionDeps extends Pick<FollowDeps, 'fetch' | 'sleep'> {
+export interface ConnectionDeps extends Pick<FollowDeps, 'fetch' | 'sleep'> {
   /** The page's monotonic clock, in milliseconds. */
   readonly tick: () => number;
 }

@@ -1,7 +1,7 @@
 /** Asks the API server who the user is, and checks each RBAC permission once, when a page first needs it. */
 import { z } from 'zod';
 import { textAt } from '../../src/api/fields.ts';
-import { type Fetch, messageOf, post, write } from './requests.ts';
+import { type Fetch, messageOf, post } from './requests.ts';
 
 const review = z.object({ status: z.object({ allowed: z.boolean() }) });
 const PATH = '/api/kube/apis/authorization.k8s.io/v1/selfsubjectaccessreviews';
@@ -64,12 +64,7 @@ export async function whoAmI(fetch: Fetch): Promise<string | undefined> {
   const fetchWithTimeout: Fetch = (path, init) =>
     fetch(path, { ...init, signal: AbortSignal.timeout(TIMEOUT) });
   try {
-    return textAt(
-      await write(fetchWithTimeout, 'POST', REVIEW_PATH, REVIEW),
-      'status',
-      'userInfo',
-      'username',
-    );
+    return textAt(await post(fetchWithTimeout, REVIEW_PATH, REVIEW), 'status', 'userInfo', 'username');
   } catch {
     return undefined;
   }

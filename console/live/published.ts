@@ -7,6 +7,7 @@ import type { ReportFormat } from '../../src/api/v1alpha1/report-config-map.ts';
 import { type ReportFile, reportUnavailable } from '../../src/domain/executions/report/published-report.ts';
 import { type GraphRecord, unpack } from '../../src/domain/graph/render/record.ts';
 import type { ExecutionObject } from '../../src/domain/records/scenario/facts.ts';
+import type { NamespacedName } from '../../src/domain/records/scenario/replicator-subjects.ts';
 import { type Fetch, messageOf, RefusedError, read } from './requests.ts';
 
 export type GraphAnswer =
@@ -14,10 +15,7 @@ export type GraphAnswer =
   /** `message` is a sentence to show to the user. */
   | { readonly kind: 'none'; readonly message: string };
 
-export async function graphOf(
-  fetch: Fetch,
-  { namespace, name }: { readonly namespace: string; readonly name: string },
-): Promise<GraphAnswer> {
+export async function graphOf(fetch: Fetch, { namespace, name }: NamespacedName): Promise<GraphAnswer> {
   const path = `/api/kube/api/v1/namespaces/${namespace}/configmaps/${graphConfigMapName(name)}`;
   try {
     const object = await read(fetch, path);

@@ -20,7 +20,7 @@ import type {
 } from '../../src/domain/records/scenario/facts.ts';
 import { type PolicyObject, parsedPolicies } from '../../src/domain/views/region/plan.ts';
 import { collection } from './collection.ts';
-import { monitorConnection } from './connection.ts';
+import { type ConnectionDeps, monitorConnection } from './connection.ts';
 import type { ConsoleExecution } from './executions.ts';
 import { type FollowDeps, follow, type Item, item } from './list-watch.ts';
 import { monitorOperator } from './operator.ts';
@@ -82,9 +82,7 @@ export interface Live {
 }
 
 export type NewExecution = z.input<typeof drExecutionSpec>;
-export interface LiveDeps extends FollowDeps {
-  readonly tick: () => number;
-}
+export type LiveDeps = FollowDeps & ConnectionDeps;
 
 const session = z.object({
   cluster: z.string().optional(),

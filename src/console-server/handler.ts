@@ -8,7 +8,7 @@ import type { ReadPage } from './pages.ts';
 import { createPassThrough, type PassThrough, sendInspection } from './pass-through.ts';
 import { sendReport } from './report.ts';
 import { sendJson, sendPage, sendRefusal, setCommonHeaders } from './responses.ts';
-import { isApiRequest, type Route, routeOf } from './routes.ts';
+import { isApiRequest, routeOf } from './routes.ts';
 
 /** The user and cluster information that `/api/session` returns. */
 export interface SessionFacts {
@@ -65,10 +65,8 @@ async function answer(
   response: ServerResponse,
 ): Promise<void> {
   const verdict = parts.guard(request);
-  if (verdict.kind === 'enter') {
-    response.writeHead(303, { location: '/', 'set-cookie': verdict.cookie }).end();
-    return;
-  }
+  if (verdict.kind === 'enter')
+    return void response.writeHead(303, { location: '/', 'set-cookie': verdict.cookie }).end();
   if (verdict.kind === 'refused') {
     const { message } = verdict;
     return isApiRequest(request.url ?? '')
@@ -79,31 +77,17 @@ async function answer(
   if (route.kind === 'kube' && route.route.kind === 'allowed')
     return passThrough(route.route, parts.connectionOf(request), request, response);
   if (route.kind === 'inspect')
-    return sendInspection(
-      request,
-      { transport: parts.connectionOf(request), clock: parts.clock, getLocal: parts.getLocal },
-      response,
-    );
+    return sendInspection(request, { ...parts, transport: parts.connectionOf(request) }, response);
   if (route.kind === 'report') return sendReport(route, parts.connectionOf(request), response);
-  return respondLocally(parts, route, request, response);
-}
-
-/** Handles the routes that are not forwarded to the API server. */
-async function respondLocally(
-  { sessionOf, readPage }: ConsoleParts,
-  route: Route,
-  request: IncomingMessage,
-  response: ServerResponse,
-): Promise<void> {
   if (route.kind === 'session') {
-    const session = await sessionOf(request);
+    const session = await parts.sessionOf(request);
     return session === undefined
       ? sendJson(response, 401, { message: 'your token is invalid or has expired' })
       : sendJson(response, 200, session);
   }
   if (route.kind === 'kube' && route.route.kind === 'wrong')
     return sendJson(response, route.route.status, { message: route.route.message });
-  const page = route.kind === 'page' ? await readPage(route.name) : undefined;
+  const page = route.kind === 'page' ? await parts.readPage(route.name) : undefined;
   if (page === undefined) return sendJson(response, 404, { message: 'not found' });
   return sendPage(request, response, page);
 }

@@ -6,16 +6,17 @@
 import { once } from 'node:events';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { pipeline } from 'node:stream/promises';
-import { parseJson } from '../api/fields.ts';
+import { definedFields, parseJson } from '../api/fields.ts';
 import type { Clock } from '../domain/base/time.ts';
 import { inspection, readInspection } from '../replication/inspect/client.ts';
 import { InspectError } from '../replication/inspect/error.ts';
 import type { ApiRequest } from '../system/kube/client/api-request.ts';
-import type { StreamedResponse, Transport } from '../system/kube/client/transport.ts';
+import type { Transport } from '../system/kube/client/transport.ts';
 import { KubeError } from '../system/kube/errors.ts';
 import type { GetLocal } from '../system/probes/network.ts';
+import { orError } from '../system/runtime/deadline.ts';
 import type { KubeRoute } from './kube-routes.ts';
-import { sendJson } from './responses.ts';
+import { sendJson, whenClosed } from './responses.ts';
 import { readBody } from './routes.ts';
 
 export type PassThrough = (
@@ -59,20 +60,12 @@ async function relay(
   transport: Pick<Transport, 'relay'>,
   response: ServerResponse,
 ): Promise<void> {
-  const disconnected = new AbortController();
-  response.once('close', () => disconnected.abort());
-  let answer: StreamedResponse;
-  try {
-    answer = await transport.relay(sent, disconnected.signal);
-  } catch (error) {
-    if (disconnected.signal.aborted) return;
-    if (!(error instanceof KubeError)) throw error;
-    return sendJson(response, 502, { message: error.message });
-  }
+  const signal = whenClosed(response);
+  const answer = await orError(transport.relay(sent, signal), KubeError, signal);
+  if (answer instanceof KubeError) return sendJson(response, 502, { message: answer.message });
   const { status, contentType, date, body } = answer;
   response.writeHead(status, {
-    ...(contentType === undefined ? {} : { 'content-type': contentType }),
-    ...(date === undefined ? {} : { date }),
+    ...definedFields({ 'content-type': contentType, date }),
     // Otherwise nginx buffers the events of a watch until it has a few kilobytes.
     'x-accel-buffering': 'no',
   });
@@ -95,9 +88,7 @@ export async function sendInspection(
   const { data } = inspection.safeParse(parseJson((await readBody(request)) ?? ''));
   if (data === undefined)
     return sendJson(response, 400, { message: 'the request is not a valid inspection' });
-  const closed = new AbortController();
-  const { signal } = closed;
-  response.once('close', () => closed.abort());
+  const signal = whenClosed(response);
   // A browser must never render a user's file in the console's origin.
   response.setHeader('content-type', 'application/octet-stream');
   try {

@@ -19,7 +19,8 @@ import {
 } from '../reporting/report/verified-download.ts';
 import type { Transport } from '../system/kube/client/transport.ts';
 import { KubeError } from '../system/kube/errors.ts';
-import { sendJson } from './responses.ts';
+import { orError } from '../system/runtime/deadline.ts';
+import { sendJson, whenClosed } from './responses.ts';
 
 type ExecutionName = Pick<ReportOwner, 'namespace' | 'name'>;
 interface ApiResponse {
@@ -33,19 +34,15 @@ export async function sendReport(
   transport: Pick<Transport, 'relay'>,
   response: ServerResponse,
 ): Promise<void> {
-  const disconnected = new AbortController();
-  response.once('close', () => disconnected.abort());
+  const signal = whenClosed(response);
   const get = async (path: string): Promise<ApiResponse> => {
     const request = { verb: 'get', method: 'GET', path, kind: path, repeat: 'once' } as const;
-    const { status, body } = await transport.relay(request, disconnected.signal);
+    const { status, body } = await transport.relay(request, signal);
     return { status, body: parseJson(await text(body)) };
   };
-  try {
-    sendJson(response, 200, await download(execution, get));
-  } catch (error) {
-    if (!(error instanceof KubeError)) throw error;
-    sendJson(response, 502, { message: error.message });
-  }
+  const report = await orError(download(execution, get), KubeError);
+  if (report instanceof KubeError) sendJson(response, 502, { message: report.message });
+  else sendJson(response, 200, report);
 }
 
 async function download(

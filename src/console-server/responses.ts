@@ -33,6 +33,13 @@ export function allowForms(response: ServerResponse): void {
   response.setHeader('referrer-policy', 'same-origin');
 }
 
+/** Aborts when the client disconnects, or the response has ended. */
+export function whenClosed(response: ServerResponse): AbortSignal {
+  const closed = new AbortController();
+  response.once('close', () => closed.abort());
+  return closed.signal;
+}
+
 export function sendJson(response: ServerResponse, status: number, body: object): void {
   response.writeHead(status, { 'content-type': 'application/json' }).end(JSON.stringify(body));
 }

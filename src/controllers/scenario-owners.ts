@@ -2,7 +2,7 @@
 
 import type { KubeObject } from '../api/object.ts';
 import { parseScenarioLabel, scenarioLabel } from '../api/ownership.ts';
-import { drExecutionSpec, drExecutionStatus } from '../api/v1alpha1/dr-execution.ts';
+import { drExecutionKind } from '../api/v1alpha1/dr-execution.ts';
 import { drScenarioKind } from '../api/v1alpha1/dr-scenario.ts';
 import { parseResource } from '../api/v1alpha1/parse.ts';
 import { storedExecution, storedScenario } from '../api/v1alpha1/stored.ts';
@@ -58,8 +58,6 @@ export async function hasReleasedFences(
   return scenario === undefined || isTakenOver(scenario);
 }
 
-const EXECUTION_SCHEMAS = { spec: drExecutionSpec, status: drExecutionStatus };
-
 /** The keys of the scenarios that a running group has yet to move. */
 export const queuedToMove = (executions: readonly KubeObject[]): ReadonlySet<string> =>
   new Set(
@@ -67,7 +65,7 @@ export const queuedToMove = (executions: readonly KubeObject[]): ReadonlySet<str
       const { spec, status } = storedExecution(object);
       if (spec?.group === undefined || status?.phase !== 'Running' || !moves(spec.kind ?? 'Failover'))
         return [];
-      const { steps = [] } = parseResource(object, EXECUTION_SCHEMAS).status;
+      const { steps = [] } = parseResource(object, drExecutionKind).status;
       return steps.filter((step) => step.kind === 'Scenario' && isOpen(step)).map(subjectOf);
     }),
   );

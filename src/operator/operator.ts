@@ -23,7 +23,7 @@ import { type Leadership, runAsLeader } from '../system/kube/controller/leader-e
 import { leaseLock } from '../system/kube/controller/lease-lock.ts';
 import type { Reconcile } from '../system/kube/controller/reconciler.ts';
 import { createWorkQueue, RETRY_BACKOFF, type WorkQueue } from '../system/kube/controller/work-queue.ts';
-import { type RegionClustersDeps, startRegionClusters } from '../system/kube/regions/region-clusters.ts';
+import { startRegionClusters } from '../system/kube/regions/region-clusters.ts';
 import type { LoginSources } from '../system/kube/regions/region-logins.ts';
 import { LEASES } from '../system/kube/resource-types.ts';
 import { createReadCache } from '../system/kube/watch/read-cache.ts';
@@ -211,17 +211,11 @@ async function runControllers(options: Options, uncached: Running, onSynced: () 
   await observerLinks.close();
 }
 
-type ObserverParts = Pick<
-  ReconcilerDeps,
-  'clock' | 'random' | 'log' | 'metrics' | 'objective' | 'leadership' | 'outside'
-> &
-  Pick<RegionClustersDeps, 'connect' | 'loginSources'>;
-
 /**
  * Wires up observer mode, which runs only the RegionHealth controller.
  * Runs for as long as this replica is the leader.
  */
-async function runObserver(options: Options, running: ObserverParts, onSynced: () => void): Promise<void> {
+async function runObserver(options: Options, running: Running, onSynced: () => void): Promise<void> {
   const { clock, random, log, metrics, objective } = running;
   const { namespace, identity } = options;
   const { signal } = running.leadership;

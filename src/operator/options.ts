@@ -99,8 +99,10 @@ export function parseOptions(args: readonly string[]): ParsedOptions {
   return typeof options === 'string' ? { kind: 'invalid', message: options } : { kind: 'options', options };
 }
 
+type Flags = Exclude<ReturnType<typeof readFlags>, string>;
+
 /** @returns the options, or an error message */
-function optionsOf(read: Exclude<ReturnType<typeof readFlags>, string>): Options | string {
+function optionsOf(read: Flags): Options | string {
   const { namespace, identity } = read;
   if (namespace === undefined) return '--namespace is required';
   if (identity === undefined) return '--identity is required';
@@ -163,6 +165,7 @@ function optionsOf(read: Exclude<ReturnType<typeof readFlags>, string>): Options
 
 /** @returns the flag values, or an error message */
 function readFlags(args: readonly string[]) {
+  const { leaseDuration, renewDeadline, retryPeriod } = DEFAULT_ELECTION_TIMING;
   try {
     return parseArgs({
       args: [...args],
@@ -193,15 +196,9 @@ function readFlags(args: readonly string[]) {
         shards: { type: 'string' },
         shard: { type: 'string' },
         'log-level': { type: 'string', default: 'info' },
-        'lease-duration': { type: 'string', default: formatDuration(DEFAULT_ELECTION_TIMING.leaseDuration) },
-        'lease-renew-deadline': {
-          type: 'string',
-          default: formatDuration(DEFAULT_ELECTION_TIMING.renewDeadline),
-        },
-        'lease-retry-period': {
-          type: 'string',
-          default: formatDuration(DEFAULT_ELECTION_TIMING.retryPeriod),
-        },
+        'lease-duration': { type: 'string', default: formatDuration(leaseDuration) },
+        'lease-renew-deadline': { type: 'string', default: formatDuration(renewDeadline) },
+        'lease-retry-period': { type: 'string', default: formatDuration(retryPeriod) },
         help: { type: 'boolean' },
       },
     }).values;
@@ -244,9 +241,7 @@ function allowedOf<Scoped>(
 const describeIssues = (flag: string, { issues }: ZodError): string =>
   issues.map(({ path, message }) => `--${[flag, ...path].join('.')}: ${message}`).join('; ');
 
-function parseStores(
-  flags: Readonly<Partial<Record<'store' | 'store-dir' | 'temporary-dirs', string>>>,
-): InstalledStores | string {
+function parseStores(flags: Flags): InstalledStores | string {
   const volumes = { directory: flags['store-dir'], temporary: flags['temporary-dirs']?.split(',') };
   if (flags.store === undefined) return volumes;
   const parsed = store.safeParse(parseJson(flags.store) ?? null);
@@ -268,24 +263,19 @@ function parseSharding(list: string | undefined, own: string | undefined): Shard
 
 const LIMIT_FLAGS = ['failovers-at-once', 'failovers-per-hour'] as const;
 
-function parseFailovers(
-  flags: Readonly<Record<(typeof LIMIT_FLAGS)[number], string>>,
-): FailoverLimits | string {
+function parseFailovers(flags: Flags): FailoverLimits | string {
   const invalid = LIMIT_FLAGS.find((flag) => !/^\d+$/.test(flags[flag]));
   return invalid === undefined
     ? { atOnce: Number(flags['failovers-at-once']), perHour: Number(flags['failovers-per-hour']) }
     : `--${invalid} is "${flags[invalid]}": write a whole number, or 0 for no limit`;
 }
 
-type LeaseFlags = Readonly<Record<'lease-duration' | 'lease-renew-deadline' | 'lease-retry-period', string>>;
-
-function parseLease(flags: LeaseFlags): ElectionTiming | string {
+function parseLease(flags: Flags): ElectionTiming | string {
   const leaseDuration = parseDuration(flags['lease-duration']);
   const renewDeadline = parseDuration(flags['lease-renew-deadline']);
   const retryPeriod = parseDuration(flags['lease-retry-period']);
-  if (leaseDuration === undefined || renewDeadline === undefined || retryPeriod === undefined) {
+  if (leaseDuration === undefined || renewDeadline === undefined || retryPeriod === undefined)
     return 'the --lease-… flags must be durations such as 15s';
-  }
   return leaseDuration > renewDeadline && renewDeadline > retryPeriod && retryPeriod > 0
     ? { leaseDuration, renewDeadline, retryPeriod }
     : '--lease-duration must exceed --lease-renew-deadline, which must exceed --lease-retry-period';

@@ -26,11 +26,11 @@ interface Props {
 export function Progress({ status, predicted, now }: Props) {
   const { plan, progress, startedAt, steps = [] } = status;
   const isGroup = steps.some(({ kind }) => kind === 'Scenario');
-  const startedFrom = fromRfc3339(plan?.verdictAt ?? startedAt ?? '') ?? now;
-  const pointAt = fromRfc3339(plan?.pointConfirmedAt ?? plan?.pointCapturedAt ?? '');
-  const lostAt = fromRfc3339(plan?.lostAt ?? startedAt ?? '') ?? now;
+  const startedFrom = fromRfc3339(plan?.verdictAt ?? startedAt) ?? now;
+  const pointAt = fromRfc3339(plan?.pointConfirmedAt ?? plan?.pointCapturedAt);
+  const lostAt = fromRfc3339(plan?.lostAt ?? startedAt) ?? now;
   const left = remaining(predicted, elapsed(startedFrom, now));
-  const rto = parseDuration(plan?.objectives?.rto ?? '');
+  const rto = parseDuration(plan?.objectives?.rto);
   return (
     <section class="live" aria-label="Now">
       <Facts>
@@ -46,7 +46,7 @@ export function Progress({ status, predicted, now }: Props) {
             <Fact term="Data loss" note={pointAt && `the recovery point is as of ${exact(pointAt, now)}`}>
               <DurationVsTarget
                 value={pointAt && elapsed(pointAt, lostAt)}
-                target={parseDuration(plan?.objectives?.rpo ?? '')}
+                target={parseDuration(plan.objectives?.rpo)}
               />
             </Fact>
           )

@@ -42,7 +42,7 @@ export function timelineOf({ steps = [], plan, startedAt }: DRExecutionStatus, n
     }),
   );
   const ends = bars.flatMap(({ span }) => span?.to ?? []);
-  const from = fromRfc3339(startedAt ?? '') ?? now;
+  const from = fromRfc3339(startedAt) ?? now;
   const last = instant(Math.max(from + 1000, ...ends));
   const limit = limitOf(plan, from);
   // Show the RTO only if that does not compress the steps too much.
@@ -56,13 +56,13 @@ export function timelineOf({ steps = [], plan, startedAt }: DRExecutionStatus, n
 }
 
 function spanOf({ startedAt, finishedAt }: StepStatus): Bar['span'] {
-  const from = fromRfc3339(startedAt ?? '');
-  return from === undefined ? undefined : { from, to: fromRfc3339(finishedAt ?? '') ?? from };
+  const from = fromRfc3339(startedAt);
+  return from === undefined ? undefined : { from, to: fromRfc3339(finishedAt) ?? from };
 }
 
 function limitOf(plan: DRExecutionStatus['plan'], startedAt: Instant): Instant | undefined {
-  const rto = parseDuration(plan?.objectives?.rto ?? '');
-  return rto === undefined ? undefined : instant((fromRfc3339(plan?.verdictAt ?? '') ?? startedAt) + rto);
+  const rto = parseDuration(plan?.objectives?.rto);
+  return rto === undefined ? undefined : instant((fromRfc3339(plan?.verdictAt) ?? startedAt) + rto);
 }
 
 const TICK_INTERVALS = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 1800, 3600].map((seconds) => seconds * 1000);

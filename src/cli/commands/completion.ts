@@ -112,8 +112,7 @@ async function namesFromCluster(
   cli: CliContext,
 ): Promise<Candidates> {
   const kind = KIND_BY_ARGUMENT.get(argumentName)?.();
-  const type = kind && resourceOf(kind);
-  if (type === undefined)
+  if (kind === undefined)
     return ['file', 'filename', 'key', 'kubeconfig'].includes(argumentName)
       ? { lines: [], isFile: true }
       : { lines: [] };
@@ -122,7 +121,7 @@ async function namesFromCluster(
   let names: readonly string[] = [];
   try {
     await withUncheckedObjective(options.opts<CommonOptions>(), cli, async (objective, namespace) => {
-      const { items } = await objective.list(type, { namespace }, cli.signal);
+      const { items } = await objective.list(resourceOf(kind), { namespace }, cli.signal);
       names = items.flatMap((object) => namesIn(object, argumentName, words));
       return done('');
     });

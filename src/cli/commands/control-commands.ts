@@ -21,11 +21,7 @@ import { done, type Outcome, type Problem, problem } from '../output/outcome.ts'
 
 /** Returns the patch for `spec.control` and the message to print, or a problem. */
 type Change = (execution: ReadExecution) => Changed | Problem;
-interface Changed {
-  readonly kind: 'changed';
-  readonly control: Control;
-  readonly message: string;
-}
+type Changed = { readonly kind: 'changed'; readonly control: Control; readonly message: string };
 
 const changed = (control: Control, message: string): Changed => ({ kind: 'changed', control, message });
 

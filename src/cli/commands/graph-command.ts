@@ -64,11 +64,11 @@ async function showGraph(
   const graph = await readPublishedGraph(objective, scenario, found, cli.signal);
   if (graph.kind === 'none') return problem(graph.message);
   const { record } = graph;
-  const chosen = point === undefined ? undefined : choosePoint(record, point, found.status);
-  if (chosen?.kind === 'problem') return chosen;
+  const chosen = point === undefined ? [] : pointNotes(record, point, found.status);
+  if ('kind' in chosen) return chosen;
   const omission = omissionText(record);
   const notes = [
-    ...(chosen?.notes ?? []),
+    ...chosen,
     ...directionNotes(found.status.acceptedSpec, found.status),
     ...ageNotes(record, found.status),
     ...(found.status.graph?.warnings ?? []),
@@ -80,11 +80,13 @@ async function showGraph(
   return done(RENDERERS[format](record, styleOf(cli)), notes);
 }
 
-type Choice = { readonly kind: 'chosen'; readonly notes: readonly string[] } | Problem;
-
 /** The published graph applies to the point that it names and to all later points. */
-function choosePoint(record: GraphRecord, name: string, status: DRScenarioStatus): Choice {
-  if (name === record.point) return { kind: 'chosen', notes: [] };
+function pointNotes(
+  record: GraphRecord,
+  name: string,
+  status: DRScenarioStatus,
+): readonly string[] | Problem {
+  if (name === record.point) return [];
   const points = status.recoveryPoints ?? [];
   const found = points.find((point) => point.name === name);
   if (found === undefined) {
@@ -92,8 +94,7 @@ function choosePoint(record: GraphRecord, name: string, status: DRScenarioStatus
     return problem(`there is no recovery point ${name}; there are: ${known === '' ? 'none' : known}`);
   }
   const [newer] = newestFirst([found, { ...record, name: record.point }]);
-  if (newer === found)
-    return { kind: 'chosen', notes: [`the graph of ${name} is unchanged since ${record.point}`] };
+  if (newer === found) return [`the graph of ${name} is unchanged since ${record.point}`];
   return problem(
     `the graph has changed since recovery point ${name}, and only the newest is published (${record.point}). ` +
       `The operator's store has the older one in antipode/points/${name}.json`,

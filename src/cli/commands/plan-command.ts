@@ -22,6 +22,7 @@ import type { Style } from '../../domain/graph/render/text.ts';
 import { oriented } from '../../domain/records/scenario/reverse-replication.ts';
 import { isPvcKey } from '../../recovery/fencing/divergence/leftover-objects.ts';
 import { KubeError } from '../../system/kube/errors.ts';
+import { ifPermitted } from '../../system/kube/requests.ts';
 import { EXECUTIONS, executionOf, REGIONS } from '../connection/read-overview.ts';
 import {
   directionNotes,
@@ -122,16 +123,6 @@ function readJournals({ namespace, name }: ScenarioKey, { objective }: PlanDeps,
     executions: [],
     notes: [`earlier executions are not used for the prediction, because you may not read them: ${message}`],
   }));
-}
-
-/** Returns `read()`, or `without(message)` if it is forbidden. @throws KubeError for other failures */
-export async function ifPermitted<T>(read: () => Promise<T>, without: (message: string) => T): Promise<T> {
-  try {
-    return await read();
-  } catch (error) {
-    if (error instanceof KubeError && error.code === 'Forbidden') return without(error.message);
-    throw error;
-  }
 }
 
 type Validation =

@@ -30,6 +30,7 @@ import type { ClusterAccess, ScenarioClusters } from '../../system/kube/cluster.
 import { confinedCluster } from '../../system/kube/confined-cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { regionNotFound } from '../../system/kube/regions/region-access.ts';
+import { ifPermitted } from '../../system/kube/requests.ts';
 import { isRejection } from '../../system/request-outcome.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';
 import { REGIONS } from '../connection/read-overview.ts';
@@ -39,7 +40,7 @@ import { costText } from '../output/cost-text.ts';
 import { done, type Outcome, problem } from '../output/outcome.ts';
 import { specSection } from '../output/plan-text.ts';
 import { json, paragraphs } from '../output/table.ts';
-import { ifPermitted, type PlanDeps, validate } from './plan-command.ts';
+import { type PlanDeps, validate } from './plan-command.ts';
 import { connectionOf } from './source-graph.ts';
 
 const ACTIONS = {

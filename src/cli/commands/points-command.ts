@@ -1,6 +1,5 @@
 /** `antipode points`: lists a scenario's recovery points, newest first. */
 
-import { definedFields } from '../../api/fields.ts';
 import { parseResource } from '../../api/v1alpha1/parse.ts';
 import { type RecoveryPointStatus, recoveryPointKind } from '../../api/v1alpha1/recovery-point.ts';
 import { resourceOf } from '../../controllers/resources.ts';
@@ -28,7 +27,7 @@ interface PointLine
   > {
   readonly name: string;
   readonly capturedAt: string;
-  readonly kept?: string;
+  readonly kept: string | undefined;
 }
 
 export const addPointsCommand: AddCommand = (program, cli, ended) => {
@@ -67,9 +66,7 @@ async function pointsOf(
     const { capturedAt = '', sequence, verifiedAt, provenAt, data, bytes, size } = parsed.status;
     const { missing, damage, sourceRegion } = parsed.status;
     const facts = { capturedAt, sequence, verifiedAt, provenAt, data, bytes, size, missing, damage };
-    return [
-      { name: object.metadata.name, ...facts, sourceRegion, ...definedFields({ kept: parsed.spec.keep }) },
-    ];
+    return [{ name: object.metadata.name, ...facts, sourceRegion, kept: parsed.spec.keep }];
   });
   return newestFirst(lines);
 }

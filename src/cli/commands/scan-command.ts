@@ -19,7 +19,7 @@ import { isExcludedFromVelero } from '../../domain/views/policy/velero/hooks.ts'
 import { type VeleroMigration, veleroMigration } from '../../domain/views/policy/velero/migration.ts';
 import { briefMetadata, listInventory } from '../../replication/source/inventory.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
-import { KubeError } from '../../system/kube/errors.ts';
+import { unlessForbidden } from '../../system/kube/requests.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';
 import type { Read } from '../connection/read-overview.ts';
 import {
@@ -148,14 +148,11 @@ async function readObjects(cluster: Cluster, signal: AbortSignal): Promise<Read<
   const lists = await inParallel(types, 3, async (type) => {
     // Helm's release records are large, and name no host in plain text.
     const selector = type.kind === 'Secret' ? { fieldSelector: 'type!=helm.sh/release.v1' } : {};
-    try {
-      return (await cluster.list(type, { ...selector, transform: trimmed }, signal)).items;
-    } catch (error) {
-      if (!(error instanceof KubeError) || error.code !== 'Forbidden' || type.kind === 'Namespace')
-        throw error;
+    const list = cluster.list(type, { ...selector, transform: trimmed }, signal);
+    const found = await (type.kind === 'Namespace' ? list : unlessForbidden(list, undefined));
+    if (found === undefined)
       notes.push(`you may not list ${type.resource}, so the result lacks what they would show`);
-      return [];
-    }
+    return found?.items ?? [];
   });
   const keep = (object: KubeObject): boolean =>
     isClusterLevel(object) ||

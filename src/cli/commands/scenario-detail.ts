@@ -75,7 +75,7 @@ export function detailOf(scenario: ScenarioObject, facts: OverviewFacts): Scenar
     conditions: (scenario.status.conditions ?? [])
       .filter((condition) => needsAttention(condition, problems))
       .map(({ type, status, reason, message }) => ({ type, status, reason, message })),
-    ...(surveyed.running === undefined ? {} : { running: executionLine(surveyed.running) }),
+    ...(surveyed.running && { running: executionLine(surveyed.running) }),
     ...(lastTest === undefined ? {} : { lastTest: executionLine(lastTest) }),
   };
 }

@@ -214,26 +214,12 @@ export async function compareGraphs(
   if (present === undefined || before === undefined) return { ...compared, before: EMPTY_GRAPH };
   const now = await sourceGraph(before, deps, signal);
   if (now.kind === 'graph') return { ...compared, before: now.graph };
-  const published = await fromPublished(key, present, now, deps, signal);
-  return { ...compared, before: published.before, notes: [...next.warnings, ...published.notes] };
-}
-
-/** Falls back to the last published graph, which may differ from the current source. */
-async function fromPublished(
-  key: ScenarioKey,
-  present: Scenario,
-  why: Exclude<SourceGraph, { kind: 'graph' }>,
-  { objective }: SourceDeps,
-  signal: AbortSignal,
-): Promise<{ readonly before: ComparedGraph; readonly notes: readonly string[] }> {
-  const published = await readPublishedGraph(objective, key, present, signal);
-  if (published.kind === 'none')
-    return { before: EMPTY_GRAPH, notes: [`everything counts as new, because ${published.message}`] };
-  return {
-    before: published.record,
-    notes: [
-      `compared with recovery point ${published.record.point} instead of the current source (${why.message}): ` +
-        'some differences may be changes in the source since then',
-    ],
-  };
+  // The last published graph may differ from the current source.
+  const published = await readPublishedGraph(deps.objective, key, present, signal);
+  const note =
+    published.kind === 'none'
+      ? `everything counts as new, because ${published.message}`
+      : `compared with recovery point ${published.record.point} instead of the current source (${now.message}): some differences may be changes in the source since then`;
+  const earlier = published.kind === 'none' ? EMPTY_GRAPH : published.record;
+  return { ...compared, before: earlier, notes: [...next.warnings, note] };
 }

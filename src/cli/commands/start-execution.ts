@@ -10,6 +10,7 @@ import { isIncompleteTest } from '../../domain/executions/dr-test/results.ts';
 import { wasRolledBack } from '../../domain/records/journal/rollback.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
+import { orError } from '../../system/runtime/deadline.ts';
 import { livenessMonitor } from '../connection/liveness.ts';
 import type { ScenarioKey } from '../connection/read-scenario.ts';
 import type { AllowedWrites } from '../connection/restricted-client.ts';
@@ -30,13 +31,8 @@ export const SELF_REVIEW = { apiVersion: 'authentication.k8s.io/v1', kind: 'Self
  * Undefined if the request fails. An execution must not be blocked by that.
  */
 export async function whoAmI(objective: Cluster, signal: AbortSignal): Promise<string | undefined> {
-  try {
-    const review = await objective.create({ ...SELF_REVIEW, metadata: { name: '' } }, signal);
-    return textAt(review, 'status', 'userInfo', 'username');
-  } catch (error) {
-    if (error instanceof KubeError) return undefined;
-    throw error;
-  }
+  const request = objective.create({ ...SELF_REVIEW, metadata: { name: '' } }, signal);
+  return textAt(await orError(request, KubeError), 'status', 'userInfo', 'username');
 }
 
 export type ExecutionRequest = z.input<typeof drExecutionSpec>;
@@ -98,7 +94,7 @@ export async function start(
     apiVersion: API_VERSION,
     kind: drExecutionKind.kind,
     metadata: key,
-    spec: { ...request, ...(requestedBy === undefined ? {} : { requestedBy }) },
+    spec: { ...request, ...definedFields({ requestedBy }) },
   };
   await createExecution(objective, execution, cli.signal);
   const print = progressPrinter(output, cli);

@@ -9,15 +9,15 @@ import { readReport } from '../../reporting/report/signed-report.ts';
 import { visible } from '../../reporting/report/text.ts';
 import { verifiedDownload } from '../../reporting/report/verified-download.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
-import { KubeError } from '../../system/kube/errors.ts';
+import { unlessForbidden } from '../../system/kube/requests.ts';
 import { CONFIG_MAPS } from '../../system/kube/resource-types.ts';
+import { orError } from '../../system/runtime/deadline.ts';
 import { EXPORT_PUBLIC_KEY, type PublicKey, readPublicKey } from '../../system/signing/keys.ts';
 import { noExecution } from '../connection/find-namespace.ts';
 import { EXECUTIONS, executionOf, type ReadExecution } from '../connection/read-overview.ts';
 import type { ScenarioKey } from '../connection/read-scenario.ts';
 import type { TextFormat } from '../connection/with-objective.ts';
-import type { CliContext } from '../context.ts';
-import { FileTooLargeError } from '../context.ts';
+import { type CliContext, FileTooLargeError } from '../context.ts';
 import { done, type Outcome, problem } from '../output/outcome.ts';
 import { reportText, summaryOf } from '../output/report-text.ts';
 import { json } from '../output/table.ts';
@@ -26,15 +26,19 @@ import { json } from '../output/table.ts';
 const MAX_REPORT_MIB = 16;
 const MAX_KEY_MIB = 1;
 
-type Read = (path: string, most: number) => Promise<string | undefined>;
+type Invalid = Extract<PublicKey, { kind: 'invalid' }>;
 
 /** @param keyFile the public key. Without it the report is shown, but the command fails */
-export async function verifyReport(file: string, keyFile: string | undefined, read: Read): Promise<Outcome> {
+export async function verifyReport(
+  file: string,
+  keyFile: string | undefined,
+  read: CliContext['read'],
+): Promise<Outcome> {
   const key = keyFile === undefined ? undefined : await keyIn(keyFile, read);
   if (key?.kind === 'invalid') return problem(`${keyFile} ${key.message}`);
   const text = await textOf(file, MAX_REPORT_MIB, read);
-  if (text.kind === 'invalid') return problem(`${file} ${text.message}`);
-  const found = readReport(text.text, key);
+  if (typeof text !== 'string') return problem(`${file} ${text.message}`);
+  const found = readReport(text, key);
   if (found.kind === 'invalid') return problem(`${file} ${found.message}`);
   const summary = summaryOf(found.report);
   const claimedKeys = found.keyIds.map(visible).join(', ') || 'an unnamed key';
@@ -50,24 +54,16 @@ export async function verifyReport(file: string, keyFile: string | undefined, re
   return done(`${summary}\n${verdict}`);
 }
 
-async function keyIn(file: string, read: Read): Promise<PublicKey> {
+async function keyIn(file: string, read: CliContext['read']): Promise<PublicKey> {
   const text = await textOf(file, MAX_KEY_MIB, read);
-  return text.kind === 'invalid' ? text : readPublicKey(text.text);
+  return typeof text === 'string' ? readPublicKey(text) : text;
 }
 
-type Text =
-  { readonly kind: 'text'; readonly text: string } | { readonly kind: 'invalid'; readonly message: string };
-
-async function textOf(file: string, maxMib: number, read: Read): Promise<Text> {
-  try {
-    const text = await read(file, maxMib * 1024 * 1024);
-    return text === undefined
-      ? { kind: 'invalid', message: 'does not exist or cannot be read' }
-      : { kind: 'text', text };
-  } catch (error) {
-    if (!(error instanceof FileTooLargeError)) throw error;
+async function textOf(file: string, maxMib: number, read: CliContext['read']): Promise<string | Invalid> {
+  const text = await orError(read(file, maxMib * 1024 * 1024), FileTooLargeError);
+  if (text instanceof FileTooLargeError)
     return { kind: 'invalid', message: `is larger than ${maxMib} MiB: check that it is the right file` };
-  }
+  return text ?? { kind: 'invalid', message: 'does not exist or cannot be read' };
 }
 
 interface DownloadOptions {
@@ -99,13 +95,9 @@ export async function downloadReport(
   const { evidence = { state: 'None' } } = execution.status;
   const location = locateReport(execution.status.evidence);
   if (location.kind === 'unavailable') return problem(location.message);
-  let configMap: unknown;
-  try {
-    configMap = await objective.get(CONFIG_MAPS, { namespace, name: location.configMap }, signal);
-  } catch (error) {
-    if (!(error instanceof KubeError) || error.code !== 'Forbidden') throw error;
-    return problem(reportForbidden(namespace, location.configMap).message);
-  }
+  const request = objective.get(CONFIG_MAPS, { namespace, name: location.configMap }, signal);
+  const configMap = await unlessForbidden(request, 'forbidden');
+  if (configMap === 'forbidden') return problem(reportForbidden(namespace, location.configMap).message);
   const report = await verifiedDownload(configMap, { ...key, uid: object.metadata.uid, evidence }, publicKey);
   if (report.kind === 'unavailable') return problem(report.message);
   const paths = { json: join(directory, `${name}.json`), html: join(directory, `${name}.html`) };

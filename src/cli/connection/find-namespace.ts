@@ -8,6 +8,7 @@ import { firstFew } from '../../domain/base/first-few.ts';
 import type { Cluster, ResourceType } from '../../system/kube/cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { unlessForbidden } from '../../system/kube/requests.ts';
+import { orError } from '../../system/runtime/deadline.ts';
 import { type Missing, type Outcome, type Problem, problem } from '../output/outcome.ts';
 import { SCENARIOS, type ScenarioKey } from './read-scenario.ts';
 
@@ -45,7 +46,7 @@ export async function findingNamespace(
   const outcome = await run(namespace);
   if (outcome.kind === 'done' || outcome.missing === undefined) return outcome;
   const { missing, ...failure } = outcome;
-  const found = await namespacesWith(missing, objective, signal);
+  const found = await orError(namespacesWith(missing, objective, signal), KubeError);
   const [only, ...others] = found instanceof KubeError ? [] : found;
   if (maySwitch && only !== undefined && others.length === 0) {
     stderr(`note: using namespace ${only}\n`);
@@ -58,16 +59,11 @@ async function namespacesWith(
   { types, matches }: Missing,
   objective: Cluster,
   signal: AbortSignal,
-): Promise<readonly string[] | KubeError> {
-  try {
-    const lists = await Promise.all(types.map((type) => objective.list(type, { keep: matches }, signal)));
-    return [
-      ...new Set(lists.flatMap(({ items }) => items.flatMap(({ metadata }) => metadata.namespace ?? []))),
-    ].toSorted();
-  } catch (error) {
-    if (error instanceof KubeError) return error;
-    throw error;
-  }
+): Promise<readonly string[]> {
+  const lists = await Promise.all(types.map((type) => objective.list(type, { keep: matches }, signal)));
+  return [
+    ...new Set(lists.flatMap(({ items }) => items.flatMap(({ metadata }) => metadata.namespace ?? []))),
+  ].toSorted();
 }
 
 function advice(found: readonly string[] | KubeError, { types, acceptsAll }: Missing): string {

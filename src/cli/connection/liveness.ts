@@ -12,6 +12,7 @@ import {
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { LEASES } from '../../system/kube/resource-types.ts';
+import { orError } from '../../system/runtime/deadline.ts';
 import type { CliContext } from '../context.ts';
 import { line } from '../output/table.ts';
 import { REGIONS } from './read-overview.ts';
@@ -35,17 +36,12 @@ export interface ReadLiveness {
   readonly failure: KubeError | undefined;
 }
 
-function asFailure(error: unknown): KubeError {
-  if (error instanceof KubeError) return error;
-  throw error;
-}
-
 export async function readLiveness(
   objective: Cluster,
   { namespace, operatorNamespace }: Scope,
   { clock, signal }: Pick<CliContext, 'clock' | 'signal'>,
 ): Promise<ReadLiveness> {
-  const time = await objective.time(signal).catch(asFailure);
+  const time = await orError(objective.time(signal), KubeError);
   if (time instanceof KubeError) {
     const facts = { now: clock.now(), leases: [], regions: [], scenarios: [] };
     return { liveness: livenessOf(facts), facts, failure: time };
@@ -54,13 +50,13 @@ export async function readLiveness(
   const isClockOff = Math.abs(now - clock.now()) > MAX_CLOCK_SKEW;
   const list = async (type: typeof REGIONS): Promise<readonly KubeObject[]> => {
     const scope = type.namespaced && namespace !== undefined ? { namespace } : {};
-    const found = await objective.list(type, scope, signal).catch(asFailure);
+    const found = await orError(objective.list(type, scope, signal), KubeError);
     return found instanceof KubeError ? [] : found.items;
   };
   const regions = await list(REGIONS);
   const read = await Promise.all(
     leasesToRead(regions, operatorNamespace).map((key) =>
-      objective.get(LEASES, key, signal).catch(asFailure),
+      orError(objective.get(LEASES, key, signal), KubeError),
     ),
   );
   const leases = read.flatMap((one) => (one instanceof KubeError ? [] : (one ?? [])));

@@ -17,6 +17,8 @@ import type {
 } from '../../domain/records/scenario/facts.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
+import { ifPermitted } from '../../system/kube/requests.ts';
+import { orError } from '../../system/runtime/deadline.ts';
 import { SCENARIOS } from './read-scenario.ts';
 
 export const EXECUTIONS = resourceOf(drExecutionKind);
@@ -109,18 +111,16 @@ const withName = <Spec, Status>(object: KubeObject, parsed: Parsed<Spec, Status>
 });
 
 /** RegionHealths are cluster-scoped, so a user who may read scenarios may still be forbidden to read them. */
-async function readRegions(objective: Cluster, signal: AbortSignal): Promise<Read<readonly RegionObject[]>> {
-  try {
+function readRegions(objective: Cluster, signal: AbortSignal): Promise<Read<readonly RegionObject[]>> {
+  const read = async (): ReturnType<typeof readRegions> => {
     const { items } = await objective.list(REGIONS, {}, signal);
-    const value = items.map((object) => ({
-      name: object.metadata.name,
-      status: parseResource(object, regionHealthKind).status,
+    const value = items.map((one) => ({
+      name: one.metadata.name,
+      status: parseResource(one, regionHealthKind).status,
     }));
     return { value, notes: [] };
-  } catch (error) {
-    if (!(error instanceof KubeError) || error.code !== 'Forbidden') throw error;
-    return { value: [], notes: [`region health is not shown: ${error.message}`] };
-  }
+  };
+  return ifPermitted(read, (message) => ({ value: [], notes: [`region health is not shown: ${message}`] }));
 }
 
 /** Reads the executions of whole regions that the scenarios' own executions are part of. */
@@ -133,12 +133,12 @@ export async function readGroups(
     members.flatMap(({ spec }) => spec.partOf ?? []),
     ({ uid }) => [uid],
   );
-  try {
-    const objects = await Promise.all(keys.map(([key]) => objective.get(EXECUTIONS, key, signal)));
-    return { value: objects.flatMap((object) => (object && executionOf(object)) ?? []), notes: [] };
-  } catch (error) {
-    // A team may not read the execution that moves all teams.
-    if (!(error instanceof KubeError)) throw error;
-    return { value: [], notes: [`the region's execution is not shown: ${error.message}`] };
-  }
+  const objects = await orError(
+    Promise.all(keys.map(([key]) => objective.get(EXECUTIONS, key, signal))),
+    KubeError,
+  );
+  // A team may not read the execution that moves all teams.
+  if (objects instanceof KubeError)
+    return { value: [], notes: [`the region's execution is not shown: ${objects.message}`] };
+  return { value: objects.flatMap((object) => (object && executionOf(object)) ?? []), notes: [] };
 }

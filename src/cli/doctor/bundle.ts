@@ -13,6 +13,7 @@ import { objectPath, query, withoutManagedFields } from '../../system/kube/clien
 import type { Cluster, ListOptions, ResourceType } from '../../system/kube/cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { EVENTS, LEASES, PODS } from '../../system/kube/resource-types.ts';
+import { orError } from '../../system/runtime/deadline.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';
 import { ANTIPODE_VERSION } from '../../system/version.ts';
 import { connectionOf } from '../commands/source-graph.ts';
@@ -104,7 +105,7 @@ async function readRegion(
   const connect = (connection: Connection): Cluster => restrictedClient(cli.connect(connection, name));
   const own = { ...options, environment: cli.environment, read: cli.read };
   const deps = { ...options, objective: reader.cluster, clock: cli.clock, connect, own };
-  const access = await attempt(reader, name, () => connectionOf(name, deps, cli.signal));
+  const access = await attempt(reader, name, connectionOf(name, deps, cli.signal));
   if (access?.kind === 'unavailable') reader.omitted.push({ what: name, why: access.message });
   if (access === undefined || access.kind === 'unavailable') return undefined;
   const region = { ...reader, cluster: connect(access.connection) };
@@ -118,7 +119,7 @@ async function readRegion(
 /** A lost cluster costs one timeout instead of one for each request. */
 async function ifReachable(reader: Reader, read: () => Promise<Fields>): Promise<Fields | undefined> {
   const { cluster, signal } = reader;
-  const version = await attempt(reader, cluster.name, () => cluster.raw('/version', signal));
+  const version = await attempt(reader, cluster.name, cluster.raw('/version', signal));
   return version === undefined
     ? undefined
     : { kubernetes: textAt(parseJson(version), 'gitVersion'), ...(await read()) };
@@ -151,7 +152,9 @@ function readLogs(reader: Reader, pod: KubeObject): Promise<readonly Fields[]> {
   );
   return inParallel(runs, 2, async (run) => {
     const path = `${objectPath(PODS, pod.metadata)}/log${query({ ...run, tailLines: LOG_LINES })}`;
-    const log = await attempt(reader, `log of ${pod.metadata.name} in ${cluster.name}`, () =>
+    const log = await attempt(
+      reader,
+      `log of ${pod.metadata.name} in ${cluster.name}`,
       cluster.raw(path, signal),
     );
     return { ...run, lines: log === undefined ? undefined : logEntries(log) };
@@ -165,7 +168,9 @@ async function list(
 ): Promise<readonly KubeObject[] | undefined> {
   const { cluster, signal, omitted } = reader;
   const what = `${type.resource} in ${[cluster.name, selection.namespace ?? []].flat().join('/')}`;
-  const found = await attempt(reader, what, () =>
+  const found = await attempt(
+    reader,
+    what,
     cluster.list(type, { ...selection, transform: withoutManagedFields }, signal),
   );
   if (found === undefined) return undefined;
@@ -181,16 +186,7 @@ const timeOf = (object: KubeObject): string =>
   textAt(object, 'metadata', 'creationTimestamp') ??
   '';
 
-async function attempt<Value>(
-  { omitted }: Reader,
-  what: string,
-  read: () => Promise<Value>,
-): Promise<Value | undefined> {
-  try {
-    return await read();
-  } catch (error) {
-    if (!(error instanceof KubeError)) throw error;
-    omitted.push({ what, why: error.message });
-    return undefined;
-  }
+async function attempt<Value>({ omitted }: Reader, what: string, read: Promise<Value>) {
+  const result = await orError(read, KubeError);
+  return result instanceof KubeError ? void omitted.push({ what, why: result.message }) : result;
 }

@@ -5,6 +5,7 @@ import { alike } from '../../domain/base/alike.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
 import type { Style } from '../../domain/graph/render/text.ts';
 import { KubeError } from '../../system/kube/errors.ts';
+import { orError } from '../../system/runtime/deadline.ts';
 import { line } from '../output/table.ts';
 
 export interface Finding {
@@ -30,19 +31,15 @@ export const finding = (
   remedy?: string,
 ): Finding => ({ state, about, message, ...definedFields({ remedy }) });
 
-export const good = (about: string, message: string): Finding => ({ state: 'Good', about, message });
+export const good = (about: string, message: string): Finding => finding('Good', about, message);
 
 /** A missing permission is `Unknown`, because teams lack some by design. Any other KubeError fails the check. */
 export async function runCheck(
   about: string,
   check: () => Promise<readonly Finding[]>,
 ): Promise<readonly Finding[]> {
-  try {
-    return await check();
-  } catch (error) {
-    if (!(error instanceof KubeError)) throw error;
-    return [failedCheck(about, error)];
-  }
+  const findings = await orError(check(), KubeError);
+  return findings instanceof KubeError ? [failedCheck(about, findings)] : findings;
 }
 
 export const failedCheck = (about: string, { code, message }: KubeError): Finding =>

@@ -8,6 +8,7 @@ import { nameOfKey, stampIn } from '../../replication/points/layout.ts';
 import { RECORDS } from '../../replication/points/records.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { secretReader } from '../../system/kube/requests.ts';
+import { orError } from '../../system/runtime/deadline.ts';
 import { type Store, StoreError } from '../../system/store/store.ts';
 import type { CliContext } from '../context.ts';
 import { parseStore } from '../recover/store-options.ts';
@@ -117,9 +118,8 @@ export async function checkBucket(
   const environment = 'the credentials in your environment';
   if ((await stored(name, cli.signal)) === undefined) return open(await given(), environment);
   // An upgrade needs none in the environment.
-  const other = await given().catch((error: unknown) =>
-    error instanceof InstallError ? [] : Promise.reject(error),
-  );
+  const found = await orError(given(), InstallError);
+  const other = found instanceof InstallError ? [] : found;
   const secret = `Secret ${namespace}/${name}`;
   const warnings = other.map(
     () =>

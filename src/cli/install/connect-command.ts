@@ -37,8 +37,7 @@ export const addConnectCommands: AddCommand = (program, cli, ended) => {
     withObjectiveOptions(program.command(verb).description(description))
       .argument('<name>', 'name of the recovery region')
       .action(async (name: string, options: ReleaseOptions) => {
-        const run = { ...cli, timeout: options.timeout };
-        const list = async (objective: Site, [site]: readonly Site[]) => {
+        const list = async (objective: Site, [site]: readonly Site[], run: Run) => {
           const registered = await listOwn(objective, 'RegionHealth', cli);
           const region = registered.find(({ metadata }) => metadata.name === name);
           const known = registered.map(({ metadata }) => metadata.name).join(', ') || 'none';
@@ -49,8 +48,8 @@ export const addConnectCommands: AddCommand = (program, cli, ended) => {
           const named = site && { ...site, givenName: name };
           return plan({ region, registered, objective, site: named }, options, run);
         };
-        const use = (...sites: Parameters<typeof list>) =>
-          confirmAndPerform(verb, () => list(...sites), options, run);
+        const use = (objective: Site, others: readonly Site[], run: Run) =>
+          confirmAndPerform(verb, () => list(objective, others, run), options, run);
         ended(await withSites(options, cli, use));
       });
   const connect = 'Install Antipode in a new cluster, and make it the cluster of a recovery region';

@@ -27,8 +27,7 @@ export const addInstallCommand: AddCommand = (program, cli, ended) => {
       'Install or upgrade Antipode in all clusters, and check that data reaches the recovery region',
     )
     .action(async (options: InstallOptions) => {
-      const run = { ...cli, timeout: options.timeout };
-      const install = async (objective: Site, others: readonly Site[]): Promise<Outcome> => {
+      const install = async (objective: Site, others: readonly Site[], run: Run): Promise<Outcome> => {
         const plan = () => makePlan(objective, others, options, cli);
         if (options.print !== undefined) return print(await plan(), options, run);
         const actions = async () => installActions(await plan(), options, run);
@@ -137,8 +136,7 @@ export async function prepareCluster(
   const chosen = await chooseConnection({ ...given, ...cli }, cli.clock.now());
   if (chosen.kind === 'problem') return problem(chosen.message);
   const options = { ...given, objective: chosen.context, operatorNamespace: '', timeout: minutes(10) };
-  const run = { ...cli, timeout: options.timeout };
-  return withSites(options, cli, async (objective) => {
+  return withSites(options, cli, async (objective, _, run) => {
     const site: Site = { ...objective, role: 'recovery' };
     if ((await findRelease(site, cli)) !== undefined) return done('');
     const plan = async (): Promise<ActionList> => {

@@ -14,6 +14,7 @@ import type { CliContext } from '../context.ts';
 import { parseLength } from '../input/parse-time.ts';
 import { type Outcome, problem } from '../output/outcome.ts';
 import { InstallError } from './error.ts';
+import type { Run } from './wait.ts';
 
 export interface SiteOptions extends ClusterOptions, YesOption {
   readonly objective?: string;
@@ -77,7 +78,7 @@ export const withObjectiveOptions = (command: Command): Command =>
 export async function withSites(
   options: SiteOptions,
   cli: CliContext,
-  use: (objective: Site, others: readonly Site[]) => Promise<Outcome>,
+  use: (objective: Site, others: readonly Site[], run: Run) => Promise<Outcome>,
 ): Promise<Outcome> {
   const clients: Cluster[] = [];
   const open = async (role: Site['role'], text: string | undefined): Promise<Site> => {
@@ -99,7 +100,7 @@ export async function withSites(
     for (const role of ['recovery', 'also', 'source'] as const)
       for (const text of [options[role] ?? []].flat()) others.push(await open(role, text));
     checkDistinct([objective, ...others], options);
-    return await use(objective, others);
+    return await use(objective, others, { ...cli, timeout: options.timeout });
   } catch (error) {
     if (error instanceof InstallError) return problem(error.message);
     throw error;

@@ -31,16 +31,17 @@ export const addUninstallCommand: AddCommand = (program, cli, ended) => {
       'continue despite a running execution, an unfenced region or a region that is not named',
     )
     .action(async (options: UninstallOptions) => {
-      const run = { ...cli, timeout: options.timeout };
-      const uninstall = (objective: Site, others: readonly Site[]) =>
+      const uninstall = (objective: Site, others: readonly Site[], run: Run) =>
         confirmAndPerform('uninstall', () => uninstallActions(objective, others, options, run), options, run);
       ended(await withSites(options, cli, uninstall));
     });
 };
 
 function namesByKind(objects: readonly KubeObject[]): readonly string[] {
-  const names = (kind: string) => objects.flatMap((one) => (one.kind === kind ? one.metadata.name : []));
-  return [...new Set(objects.map(({ kind }) => kind))].map((kind) => `${kind}: ${firstFew(names(kind), 3)}`);
+  const names = (alike: readonly KubeObject[]) => alike.map(({ metadata }) => metadata.name);
+  return [...Map.groupBy(objects, ({ kind }) => kind)].map(
+    ([kind, all]) => `${kind}: ${firstFew(names(all), 3)}`,
+  );
 }
 
 /**

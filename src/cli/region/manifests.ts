@@ -8,6 +8,7 @@ import { regionHealthKind, regionHealthStatus } from '../../api/v1alpha1/region-
 import { type StoredRegion, storedRegion } from '../../api/v1alpha1/stored.ts';
 import { findCondition } from '../../domain/base/conditions.ts';
 import { CLUSTER_ANNOTATION, knownClusterUid } from '../../domain/executions/health/cluster-identity.ts';
+import type { NamespacedName } from '../../domain/records/scenario/replicator-subjects.ts';
 import {
   type Connection,
   parseKubeconfig,
@@ -33,7 +34,7 @@ import type { CliContext } from '../context.ts';
 import type { RegionOptions } from './options.ts';
 import { bundle, chooseRoute, routeOf, routeWarnings } from './route.ts';
 import { type RegionSpec, regionSpec } from './spec.ts';
-import { type Account, awaitToken, findTokenSecret, type Token, tokenSecret } from './token.ts';
+import { awaitToken, findTokenSecret, type Token, tokenSecret } from './token.ts';
 
 interface RegisteredRegion {
   readonly object: KubeObject;
@@ -143,7 +144,7 @@ export async function regionManifests(
 }
 
 interface Setting {
-  readonly account: Account;
+  readonly account: NamespacedName;
   readonly existingToken: KubeObject | undefined;
   readonly storedRef: NonNullable<StoredRegion['spec']>['clusterRef'];
   readonly build: KubeconfigBuilder;

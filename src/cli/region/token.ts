@@ -5,6 +5,7 @@
 import { textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { seconds } from '../../domain/base/time.ts';
+import type { NamespacedName } from '../../domain/records/scenario/replicator-subjects.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { SECRETS } from '../../system/kube/resource-types.ts';
 import { pollUntil } from '../../system/runtime/poll.ts';
@@ -14,11 +15,6 @@ export const TOKEN_SECRET_TYPE = 'kubernetes.io/service-account-token';
 const ACCOUNT_ANNOTATION = 'kubernetes.io/service-account.name';
 const TOKEN_TIMEOUT = seconds(30);
 
-export interface Account {
-  readonly namespace: string;
-  readonly name: string;
-}
-
 export interface Token {
   readonly token: string;
   /** The cluster's CA certificate. */
@@ -26,7 +22,7 @@ export interface Token {
 }
 
 /** The chart's Secret (`token.create=true`) has the ServiceAccount's name. This one must not block it. */
-export const tokenSecret = ({ namespace, name }: Account): KubeObject => ({
+export const tokenSecret = ({ namespace, name }: NamespacedName): KubeObject => ({
   apiVersion: 'v1',
   kind: 'Secret',
   metadata: { namespace, name: `${name}-token`, annotations: { [ACCOUNT_ANNOTATION]: name } },
@@ -36,7 +32,7 @@ export const tokenSecret = ({ namespace, name }: Account): KubeObject => ({
 /** Finds this command's token Secret, or else the chart's. @throws KubeError */
 export async function findTokenSecret(
   cluster: Cluster,
-  account: Account,
+  account: NamespacedName,
   signal: AbortSignal,
 ): Promise<KubeObject | undefined> {
   const secrets = await Promise.all(

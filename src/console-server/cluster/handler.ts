@@ -36,8 +36,9 @@ export interface ClusterConsoleParts {
 }
 
 export function createClusterHandler(parts: ClusterConsoleParts): Handler {
-  const { transport, readPage } = parts;
+  const { transport } = parts;
   const open = createHandler({
+    ...parts,
     // The request has already passed the access check below.
     guard: () => ({ kind: 'allowed' }),
     connectionOf: (request) => {
@@ -45,9 +46,6 @@ export function createClusterHandler(parts: ClusterConsoleParts): Handler {
       return { relay: (apiRequest, signal) => transport.relay(withToken(apiRequest, token), signal) };
     },
     sessionOf: (request) => sessionOf(request, parts),
-    readPage,
-    clock: parts.clock,
-    getLocal: parts.getLocal,
     maxWatches: MAX_WATCHES,
   });
   return (request, response) => {

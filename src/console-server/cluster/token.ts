@@ -7,6 +7,7 @@ import { parseJson, textAt } from '../../api/fields.ts';
 import type { ApiRequest } from '../../system/kube/client/api-request.ts';
 import type { Transport } from '../../system/kube/client/transport.ts';
 import { KubeError } from '../../system/kube/errors.ts';
+import { orError } from '../../system/runtime/deadline.ts';
 import { cookieOf } from '../routes.ts';
 
 export interface Caller {
@@ -114,21 +115,17 @@ export async function identifyToken(
     body: { contentType: 'application/json', text: JSON.stringify(REVIEW) },
     repeat: 'once',
   } as const;
-  try {
-    const { status, text } = await transport.pass(
-      withToken(request, token),
-      MAX_RESPONSE_BYTES,
-      new AbortController().signal,
-    );
-    if (status === 401) return { kind: 'refused' };
-    const name = textAt(parseJson(text), 'status', 'userInfo', 'username');
-    return name === undefined
-      ? { kind: 'unanswered', message: `HTTP status ${status}` }
-      : { kind: 'known', name };
-  } catch (error) {
-    if (error instanceof KubeError) return { kind: 'unanswered', message: error.message };
-    throw error;
-  }
+  const { signal } = new AbortController();
+  const answer = await orError(
+    transport.pass(withToken(request, token), MAX_RESPONSE_BYTES, signal),
+    KubeError,
+  );
+  if (answer instanceof KubeError) return { kind: 'unanswered', message: answer.message };
+  if (answer.status === 401) return { kind: 'refused' };
+  const name = textAt(parseJson(answer.text), 'status', 'userInfo', 'username');
+  return name === undefined
+    ? { kind: 'unanswered', message: `HTTP status ${answer.status}` }
+    : { kind: 'known', name };
 }
 
 /** Extracts the namespace from the user name of a ServiceAccount. */

@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { type Clock, minutes, seconds } from '../../domain/base/time.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
+import { orError } from '../../system/runtime/deadline.ts';
 import { pollUntil } from '../../system/runtime/poll.ts';
 import { type ByteRange, isSegment, type Store } from '../../system/store/store.ts';
 
@@ -65,10 +66,8 @@ export function podDirectory(
   };
   const read = (args: readonly string[], signal: AbortSignal) =>
     pollUntil({ clock, interval: seconds(2) }, signal, async (elapsed) => {
-      const result = await attempt(args, signal).catch((error: unknown) => {
-        if (error instanceof KubeError) return error.message;
-        throw error;
-      });
+      const answer = await orError(attempt(args, signal), KubeError);
+      const result = answer instanceof KubeError ? answer.message : answer;
       if (typeof result !== 'string') return result;
       if (elapsed < RESTART_TIMEOUT) return undefined;
       throw new UnreadablePodError(

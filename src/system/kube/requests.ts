@@ -122,6 +122,13 @@ export const unlessCode = <T, F>(request: Promise<T>, code: KubeErrorCode, fallb
 export const unlessForbidden = <T, F>(request: Promise<T>, fallback: F): Promise<T | F> =>
   unlessCode(request, 'Forbidden', fallback);
 
+/** Returns `read()`, or `without(message)` if it is forbidden. @throws KubeError for other failures */
+export const ifPermitted = <T>(read: () => Promise<T>, without: (message: string) => T): Promise<T> =>
+  read().catch((error: unknown) => {
+    if (error instanceof KubeError && error.code === 'Forbidden') return without(error.message);
+    throw error;
+  });
+
 /** The maximum number of concurrent requests. It is below one client's concurrency share on a small API server. */
 export const MAX_PARALLEL_REQUESTS = 8;
 

@@ -8,11 +8,7 @@ import type { KubeObject } from '../../../api/object.ts';
 import type { Mapping } from '../../data/transforms/names.ts';
 import { mapFields } from '../../data/transforms/rewrite.ts';
 import { kindOf } from '../../objects/kinds.ts';
-
-interface ServiceName {
-  readonly namespace: string;
-  readonly name: string;
-}
+import type { NamespacedName } from '../../records/scenario/replicator-subjects.ts';
 
 export type Readdress = (object: KubeObject) => KubeObject;
 
@@ -20,7 +16,7 @@ export type Readdress = (object: KubeObject) => KubeObject;
  * @param services the application's Services, with their source namespaces
  * @param namespaces maps source namespaces to those of the DR test
  */
-export function serviceAddressRewriter(services: readonly ServiceName[], namespaces: Mapping): Readdress {
+export function serviceAddressRewriter(services: readonly NamespacedName[], namespaces: Mapping): Readdress {
   const places = new Map(
     services.flatMap(({ name, namespace }) => {
       const to = namespaces.get(namespace);

@@ -14,6 +14,7 @@ import { type ConditionUpdate, findCondition } from '../../base/conditions.ts';
 import { firstFew } from '../../base/first-few.ts';
 import { isSystemNamespace } from '../../graph/selection/cluster-supplied.ts';
 import { describeWrites } from '../../records/journal/rollback-writes.ts';
+import type { NamespacedName } from '../../records/scenario/replicator-subjects.ts';
 import { isInitial } from './epochs.ts';
 import { abandonedTarget } from './unfenced-regions.ts';
 
@@ -64,12 +65,7 @@ export const isChanging = (state: FencingState | undefined): boolean =>
 
 export const inProgress = (message: string): FencingState => ({ kind: 'InProgress', message });
 
-interface Named {
-  readonly namespace: string;
-  readonly name: string;
-}
-
-export const undecided = ({ namespace, name }: Named, why: string): FencingState => ({
+export const undecided = ({ namespace, name }: NamespacedName, why: string): FencingState => ({
   kind: 'Undecided',
   message: `${why}. Choose the region to run the application in, and Antipode will fence the other one: kubectl dr open ${name} REGION -n ${namespace}`,
 });
@@ -93,7 +89,7 @@ export const uncoveredNamespaces = ({ members, namespaces }: Side): readonly str
 
 /** The state once the fences match the placement. */
 export function stateAtRest(
-  scenario: Named,
+  scenario: NamespacedName,
   placement: Placement,
   spared: readonly string[] = [],
 ): FencingState {
@@ -132,7 +128,7 @@ export function stateAtRest(
 }
 
 export interface StateFacts {
-  readonly scenario: Named;
+  readonly scenario: NamespacedName;
   /** With the current placement and fences, and the last published state. */
   readonly status: DRScenarioStatus;
   /** What the fence reconciler found for this placement. */

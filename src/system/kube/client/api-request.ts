@@ -70,7 +70,7 @@ export function toHttp(
       accept: request.accept ?? 'application/json',
       ...request.headers,
       ...authentication,
-      ...(request.body === undefined ? {} : { 'content-type': request.body.contentType }),
+      ...(request.body && { 'content-type': request.body.contentType }),
     },
     body: request.body?.text ?? null,
     signal,

@@ -70,11 +70,8 @@ export function createCluster(connection: Connection, options: ClusterOptions): 
   };
 
   const typeOf = async (verb: string, object: KubeObject, signal: AbortSignal): Promise<ResourceType> => {
-    const {
-      apiVersion,
-      kind,
-      metadata: { namespace, name },
-    } = object;
+    const { apiVersion, kind, metadata } = object;
+    const { namespace, name } = metadata;
     const type = await discovery.typeFor(object, signal);
     if (type === undefined) {
       const message = `${describeCall({ cluster, verb, kind, name })}: the cluster does not serve ${kind} of ${apiVersion}`;

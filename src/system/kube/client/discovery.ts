@@ -13,6 +13,8 @@ import { parseFields } from './wire.ts';
 
 const AGGREGATED = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList';
 
+const DISCOVERY = { verb: 'discover', kind: 'API types' };
+
 export interface TypeQuery {
   readonly apiVersion?: string;
   readonly group?: string;
@@ -79,7 +81,7 @@ async function discoverAll(transport: Transport, signal: AbortSignal): Promise<D
   // Any other document would read as a cluster without kinds.
   if (documents.some((document) => textAt(document, 'kind') !== 'APIGroupDiscoveryList'))
     throw malformed(
-      { cluster: transport.cluster, verb: 'discover', kind: 'API types' },
+      { cluster: transport.cluster, ...DISCOVERY },
       'aggregated discovery is missing: use Kubernetes 1.31 or later, and let proxies pass the Accept header',
     );
   return { types: documents.flatMap(typesIn), failed: documents.flatMap(staleApis) };
@@ -91,19 +93,12 @@ async function fetchDocument(
   accept: string,
   signal: AbortSignal,
 ): Promise<Fields> {
-  const request = {
-    verb: 'discover',
-    method: 'GET',
-    path,
-    kind: 'API types',
-    accept,
-    repeat: 'repeatable',
-  } as const;
+  const request = { ...DISCOVERY, method: 'GET', path, accept, repeat: 'repeatable' } as const;
   const answer = await transport.call(request, signal);
   const document = answer.kind === 'ok' ? parseFields(answer.text) : undefined;
   if (document !== undefined) return document;
   throw malformed(
-    { cluster: transport.cluster, verb: 'discover', kind: 'API types' },
+    { cluster: transport.cluster, ...DISCOVERY },
     `${path} did not return a Kubernetes discovery document`,
   );
 }

@@ -5,6 +5,7 @@
 
 import { arrayAt, numberAt, textAt } from '../../../api/fields.ts';
 import type { Clock } from '../../../domain/base/time.ts';
+import type { NamespacedName } from '../../../domain/records/scenario/replicator-subjects.ts';
 import { DeadlineExceededError, orAborted, withDeadline } from '../../runtime/deadline.ts';
 import type { Attachment, AttachRequest, ExecRequest, ExecResult } from '../cluster.ts';
 import { KubeError } from '../errors.ts';
@@ -24,7 +25,7 @@ interface ExecDeps {
 /** See Cluster.exec. */
 export async function exec(
   deps: ExecDeps,
-  pod: { readonly namespace: string; readonly name: string },
+  pod: NamespacedName,
   request: ExecRequest,
   signal: AbortSignal,
 ): Promise<ExecResult> {
@@ -60,7 +61,7 @@ const MAX_LINE_BYTES = 16 * 1024;
 /** See Cluster.attach. */
 export async function attach(
   { transport, beforeWrite }: Pick<ExecDeps, 'transport'> & Pick<TransportOptions, 'beforeWrite'>,
-  { namespace, name }: { readonly namespace: string; readonly name: string },
+  { namespace, name }: NamespacedName,
   { container, onLine }: AttachRequest,
   signal: AbortSignal,
 ): Promise<Attachment> {
@@ -91,10 +92,7 @@ const handshakeOf = (context: CallContext, path: string): ApiRequest => ({
 const podPath = (namespace: string, name: string): string =>
   `/api/v1/namespaces/${encodeURIComponent(namespace)}/pods/${encodeURIComponent(name)}`;
 
-function pathOf(
-  { namespace, name }: { readonly namespace: string; readonly name: string },
-  { container, command, input }: ExecRequest,
-): string {
+function pathOf({ namespace, name }: NamespacedName, { container, command, input }: ExecRequest): string {
   const search = new URLSearchParams({ container, stdout: 'true', stderr: 'true' });
   if (input !== undefined) search.set('stdin', 'true');
   for (const part of command) search.append('command', part);
@@ -210,8 +208,6 @@ export class ExecReader {
         // Servers open every channel with an empty message.
         if (content.length > 0) this.#end = endOf(content.toString('utf8'));
         if (this.#end !== undefined && this.#line !== '') this.#emitLines('\n');
-        break;
-      default:
         break;
     }
   }

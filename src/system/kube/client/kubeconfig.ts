@@ -236,13 +236,12 @@ function isSet(fields: Fields, field: string): boolean {
 /** Hands client-node only the entries that were checked. */
 function loadChecked({ cluster, user }: Entries, origin: KubeconfigOrigin): KubeConfig {
   const kubeConfig = new KubeConfig();
-  const document = {
-    'current-context': 'current',
-    contexts: [{ name: 'current', context: { cluster: 'cluster', user: 'user' } }],
+  const document = singleContextKubeconfig(
+    'current',
     // The connection pool applies the proxy.
-    clusters: [{ name: 'cluster', cluster: { ...cluster, 'proxy-url': undefined } }],
-    users: [{ name: 'user', user: origin.kind === 'file' ? withTokenFile(user, origin.directory) : user }],
-  };
+    { ...cluster, 'proxy-url': undefined },
+    origin.kind === 'file' ? withTokenFile(user, origin.directory) : user,
+  );
   kubeConfig.loadFromString(JSON.stringify(document));
   if (origin.kind === 'file') kubeConfig.makePathsAbsolute(origin.directory);
   return kubeConfig;
