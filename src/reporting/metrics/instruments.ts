@@ -6,39 +6,30 @@ import { Counter, Gauge, Histogram, type Registry } from 'prom-client';
 
 type Labels = Readonly<Record<string, string>>;
 
-/** `read` is called on each scrape and must set every sample. */
-export type AddGauge = (
-  name: string,
-  help: string,
-  labelNames: string[],
-  read: (set: (labels: Labels, value: number) => void) => void,
-) => void;
+type SetSample = (labels: Labels, value: number | undefined) => void;
 
+/**
+ * Creates gauges that are read from each known object on each scrape. A sample without a value is omitted.
+ * @param label the label that holds the object's name
+ */
 export const collectedGauges =
-  (registry: Registry): AddGauge =>
-  (name, help, labelNames, read) => {
+  <Facts>(registry: Registry, label: string, known: ReadonlyMap<string, Facts>) =>
+  (name: string, help: string, labelNames: string[], read: (facts: Facts, set: SetSample) => void): void => {
     const gauge = new Gauge({
       name,
       help,
-      labelNames,
+      labelNames: [label, ...labelNames],
       registers: [registry],
       collect: () => {
         gauge.reset();
-        read((labels, value) => gauge.set(labels, value));
+        for (const [object, facts] of known)
+          read(
+            facts,
+            (labels, value) => value === undefined || gauge.set({ [label]: object, ...labels }, value),
+          );
       },
     });
   };
-
-/** Adds gauges with one sample for each known scenario for which `read` returns a value. */
-export const scenarioGauges =
-  <Facts>(gauge: AddGauge, known: ReadonlyMap<string, Facts>) =>
-  (name: string, help: string, read: (facts: Facts) => number | undefined): void =>
-    gauge(name, help, ['scenario'], (set) => {
-      for (const [scenario, facts] of known) {
-        const value = read(facts);
-        if (value !== undefined) set({ scenario }, value);
-      }
-    });
 
 /** Creates instruments that keep their samples. Histogram buckets are in seconds. */
 export const instruments = (registry: Registry) => ({
@@ -71,9 +62,8 @@ export function conditionMetrics(
 ) {
   const known = new Map<string, readonly ConditionState[]>();
   const help = `1 for the current status of each ${label} condition.`;
-  collectedGauges(registry)(metric, help, [label, 'condition', 'status'], (set) => {
-    for (const [name, conditions] of known)
-      for (const { type, status } of conditions) set({ [label]: name, condition: type, status }, 1);
+  collectedGauges(registry, label, known)(metric, help, ['condition', 'status'], (conditions, set) => {
+    for (const { type, status } of conditions) set({ condition: type, status }, 1);
   });
   return {
     record: (name: string, conditions: readonly ConditionState[]) => void known.set(name, conditions),

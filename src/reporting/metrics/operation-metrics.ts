@@ -9,27 +9,23 @@ import { isOutdated } from '../../domain/views/overview/coverage-age.ts';
 import { collectedGauges, conditionMetrics, instruments, STEP_BUCKETS } from './instruments.ts';
 
 export function regionMetrics(registry: Registry) {
-  const { gauge } = instruments(registry);
-  const region = gauge('antipode_region_verdict', "1 for the region's current verdict.", [
-    'region',
-    'verdict',
-  ]);
-  const zone = gauge('antipode_zone_state', '1 for the state the zone is in.', ['region', 'zone', 'state']);
-  const zonesOf = new Map<string, Set<string>>();
+  const verdictOf = new Map<string, Verdict>();
+  const zonesOf = new Map<string, Map<string, ZoneState>>();
+  const regionGauge = collectedGauges(registry, 'region', verdictOf);
+  const zoneGauge = collectedGauges(registry, 'region', zonesOf);
+  regionGauge('antipode_region_verdict', "1 for the region's current verdict.", ['verdict'], (now, set) => {
+    for (const verdict of verdicts.options) set({ verdict }, Number(verdict === now));
+  });
+  zoneGauge('antipode_zone_state', '1 for the state the zone is in.', ['zone', 'state'], (zones, set) => {
+    for (const [zone, now] of zones)
+      for (const state of zoneStates.options) set({ zone, state }, Number(state === now));
+  });
   return {
-    region(name: string, verdict: Verdict) {
-      for (const option of verdicts.options)
-        region.set({ region: name, verdict: option }, option === verdict ? 1 : 0);
-    },
-    zone(name: string, zoneName: string, state: ZoneState) {
-      zonesOf.getOrInsert(name, new Set()).add(zoneName);
-      for (const option of zoneStates.options)
-        zone.set({ region: name, zone: zoneName, state: option }, option === state ? 1 : 0);
-    },
+    region: (name: string, verdict: Verdict) => void verdictOf.set(name, verdict),
+    zone: (name: string, zone: string, state: ZoneState) =>
+      void zonesOf.getOrInsert(name, new Map()).set(zone, state),
     forgetRegion(name: string) {
-      for (const option of verdicts.options) region.remove({ region: name, verdict: option });
-      for (const zoneName of zonesOf.get(name) ?? [])
-        for (const option of zoneStates.options) zone.remove({ region: name, zone: zoneName, state: option });
+      verdictOf.delete(name);
       zonesOf.delete(name);
     },
   };
@@ -64,20 +60,15 @@ export function policyMetrics(
   clock: Pick<Clock, 'now'>,
 ): (policy: string, status: DRPolicyStatus | undefined) => void {
   const known = new Map<string, RegionCoverage>();
-  collectedGauges(registry)(
-    'antipode_coverage',
-    "Namespaces, PVCs and added objects of a policy's region, by whether they are protected.",
-    ['policy', 'kind', 'state'],
-    (set) => {
-      for (const [policy, coverage] of known) {
-        if (isOutdated(coverage, clock.now())) continue;
-        const { namespaces, pvcs, objects } = coverage;
-        for (const [kind, counts = {}] of Object.entries({ namespaces, pvcs, objects: objects?.counts }))
-          for (const [state, count = 0] of Object.entries<number | undefined>(counts))
-            set({ policy, kind, state }, count);
-      }
-    },
-  );
+  const gauge = collectedGauges(registry, 'policy', known);
+  const help = "Namespaces, PVCs and added objects of a policy's region, by whether they are protected.";
+  gauge('antipode_coverage', help, ['kind', 'state'], (coverage, set) => {
+    if (isOutdated(coverage, clock.now())) return;
+    const { namespaces, pvcs, objects } = coverage;
+    for (const [kind, counts = {}] of Object.entries({ namespaces, pvcs, objects: objects?.counts }))
+      for (const [state, count = 0] of Object.entries<number | undefined>(counts))
+        set({ kind, state }, count);
+  });
   const conditions = conditionMetrics(registry, 'antipode_policy_condition', 'policy');
   return (policy, status) => {
     if (status?.coverage === undefined) known.delete(policy);

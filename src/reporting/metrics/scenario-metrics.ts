@@ -9,7 +9,7 @@ import { pvcNameFromKey, type Unprotected } from '../../domain/data/volumes/unpr
 import { writesEndOf } from '../../domain/executions/health/observed-outage.ts';
 import type { RegionFacts } from '../../domain/executions/health/region-facts.ts';
 import { type Copies, type Loss, lossOf, millisOf } from '../../domain/executions/protection/loss.ts';
-import { collectedGauges, instruments, scenarioGauges } from './instruments.ts';
+import { collectedGauges, instruments } from './instruments.ts';
 
 interface VolumeFacts {
   readonly unprotected: readonly Pick<Unprotected, 'claim' | 'reason'>[];
@@ -22,28 +22,6 @@ const TRANSFER_GAUGES = [
   ['antipode_volume_transfer_bytes_per_second', 'bytesPerSecond', 'Recent rate of a running transfer.'],
   ['antipode_volume_transfer_remaining_seconds', 'secondsRemaining', 'Estimated time until a transfer ends.'],
 ] as const;
-
-/** Metrics per PVC: whether its data is protected, and the progress of its transfers. */
-function addVolumeGauges(
-  gauge: ReturnType<typeof collectedGauges>,
-  scenarios: ReadonlyMap<string, { readonly volumes?: VolumeFacts }>,
-): void {
-  gauge(
-    'antipode_volume_unprotected',
-    '1 for each PVC that has a copy in the recovery point but does not count as protected.',
-    ['scenario', 'pvc', 'reason'],
-    (set) => {
-      for (const [scenario, { volumes }] of scenarios)
-        for (const { claim: pvc, reason } of volumes?.unprotected ?? []) set({ scenario, pvc, reason }, 1);
-    },
-  );
-  for (const [name, field, help] of TRANSFER_GAUGES)
-    gauge(name, help, ['scenario', 'pvc', 'operation'], (set) => {
-      for (const [scenario, { volumes }] of scenarios)
-        for (const { claim: pvc, operation, [field]: value } of volumes?.transfers ?? [])
-          if (value !== undefined) set({ scenario, pvc: pvcNameFromKey(pvc), operation }, value);
-    });
-}
 
 /** What is known of one scenario's protection, for the gauges; ages are computed when scraped. */
 export interface ScenarioFacts {
@@ -80,37 +58,31 @@ const secondsOrInfinity = (time: Millis | undefined): number =>
 
 export function scenarioMetrics(registry: Registry, clock: Clock) {
   const known = new Map<string, ScenarioFacts>();
-  const gauge = collectedGauges(registry);
+  const gauge = collectedGauges(registry, 'scenario', known);
+  const addGauge = (name: string, help: string, read: (facts: ScenarioFacts) => number | undefined) =>
+    gauge(name, help, [], (facts, set) => set({}, read(facts)));
   gauge(
     'antipode_rpo_seconds',
     'Recovery point objective: target; current (what a failover would lose now); achieved (what the last failover lost). +Inf if the loss is unknown, or everything in some volumes.',
-    ['scenario', 'kind'],
-    (set) => {
-      for (const [scenario, facts] of known) {
-        set({ scenario, kind: 'target' }, toSeconds(facts.rpo));
-        const [{ copies, source, lastLoss }, now] = [facts, clock.now()];
-        const loss = copies && lossOf(copies, { endedAt: source && writesEndOf(source, now), now });
-        if (loss !== undefined) set({ scenario, kind: 'current' }, secondsOrInfinity(millisOf(loss)));
-        if (lastLoss !== undefined)
-          set({ scenario, kind: 'achieved' }, secondsOrInfinity(millisOf(lastLoss)));
-      }
+    ['kind'],
+    ({ rpo, copies, source, lastLoss }, set) => {
+      const now = clock.now();
+      const loss = copies && lossOf(copies, { endedAt: source && writesEndOf(source, now), now });
+      set({ kind: 'target' }, toSeconds(rpo));
+      set({ kind: 'current' }, loss && secondsOrInfinity(millisOf(loss)));
+      set({ kind: 'achieved' }, lastLoss && secondsOrInfinity(millisOf(lastLoss)));
     },
   );
   gauge(
     'antipode_rto_seconds',
     'Recovery time objective: target; predicted (p95 of the next failover, from its first step); achieved by the last failover, from the Failed verdict.',
-    ['scenario', 'kind'],
-    (set) => {
-      for (const [scenario, facts] of known) {
-        set({ scenario, kind: 'target' }, toSeconds(facts.rto));
-        if (facts.achievedRto !== undefined)
-          set({ scenario, kind: 'achieved' }, toSeconds(facts.achievedRto));
-        if (facts.predictedRto !== undefined)
-          set({ scenario, kind: 'predicted' }, toSeconds(facts.predictedRto));
-      }
+    ['kind'],
+    ({ rto, achievedRto, predictedRto }, set) => {
+      set({ kind: 'target' }, toSeconds(rto));
+      set({ kind: 'achieved' }, achievedRto && toSeconds(achievedRto));
+      set({ kind: 'predicted' }, predictedRto && toSeconds(predictedRto));
     },
   );
-  const addGauge = scenarioGauges(gauge, known);
   addGauge(
     'antipode_loss_volumes',
     'Volumes, in PVCs or outside them, whose data a failover would lose entirely because it has no good copy.',
@@ -142,27 +114,30 @@ export function scenarioMetrics(registry: Registry, clock: Clock) {
   gauge(
     'antipode_volume_claims',
     'PVCs with data, by whether it is in the newest verified recovery point. Excluded PVCs are not counted.',
-    ['scenario', 'data'],
-    (set) => {
-      for (const [scenario, { claims }] of known) {
-        set({ scenario, data: 'copied' }, claims.copied);
-        set({ scenario, data: 'missing' }, claims.missing);
-      }
+    ['data'],
+    ({ claims }, set) => {
+      set({ data: 'copied' }, claims.copied);
+      set({ data: 'missing' }, claims.missing);
     },
   );
-  addVolumeGauges(gauge, known);
   gauge(
-    'antipode_replicator_lag_seconds',
-    'Lag of each replicator. +Inf while it is unknown.',
-    ['scenario', 'replicator', 'method'],
-    (set) => {
-      for (const [scenario, { replicators = [] }] of known)
-        for (const status of replicators) {
-          const lag = secondsOrInfinity(lagOf(status, clock.now()));
-          set({ scenario, replicator: status.name, method: status.method }, lag);
-        }
+    'antipode_volume_unprotected',
+    '1 for each PVC that has a copy in the recovery point but does not count as protected.',
+    ['pvc', 'reason'],
+    ({ volumes }, set) => {
+      for (const { claim: pvc, reason } of volumes?.unprotected ?? []) set({ pvc, reason }, 1);
     },
   );
+  for (const [name, field, help] of TRANSFER_GAUGES)
+    gauge(name, help, ['pvc', 'operation'], ({ volumes }, set) => {
+      for (const { claim, operation, [field]: value } of volumes?.transfers ?? [])
+        set({ pvc: pvcNameFromKey(claim), operation }, value);
+    });
+  const lagHelp = 'Lag of each replicator. +Inf while it is unknown.';
+  gauge('antipode_replicator_lag_seconds', lagHelp, ['replicator', 'method'], ({ replicators = [] }, set) => {
+    for (const one of replicators)
+      set({ replicator: one.name, method: one.method }, secondsOrInfinity(lagOf(one, clock.now())));
+  });
   const captures = instruments(registry).counter('antipode_replication_total', 'Captures by result.', [
     'scenario',
     'result',

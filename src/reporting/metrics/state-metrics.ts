@@ -2,7 +2,7 @@
 import type { Registry } from 'prom-client';
 import { type DRScenarioStatus, drScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import { type Clock, elapsed, type Instant, type Millis, toSeconds } from '../../domain/base/time.ts';
-import { type ConditionState, collectedGauges, conditionMetrics, scenarioGauges } from './instruments.ts';
+import { type ConditionState, collectedGauges, conditionMetrics } from './instruments.ts';
 
 const PHASES = drScenarioStatus.shape.phase.unwrap().options.filter((phase) => phase !== 'Moving');
 /** Users' copies of the alert rules stay silent during any move by matching `FailingOver`. */
@@ -30,53 +30,34 @@ const stateAt = (state: ScenarioState, now: Instant): ScenarioState =>
 
 export function stateMetrics(registry: Registry, clock: Pick<Clock, 'now'>) {
   const known = new Map<string, ScenarioState>();
-  const gauge = collectedGauges(registry);
+  const gauge = collectedGauges(registry, 'scenario', known);
   const phaseHelp = '1 for the phase the scenario is in. `Moving` counts as `FailingOver`.';
-  gauge('antipode_scenario_phase', phaseHelp, ['scenario', 'phase'], (set) => {
-    const now = clock.now();
-    for (const [scenario, state] of known)
-      for (const phase of PHASES) set({ scenario, phase }, phase === labelOf(stateAt(state, now)) ? 1 : 0);
+  gauge('antipode_scenario_phase', phaseHelp, ['phase'], (state, set) => {
+    const current = labelOf(stateAt(state, clock.now()));
+    for (const phase of PHASES) set({ phase }, Number(phase === current));
   });
-  gauge(
-    'antipode_protection_gap',
-    '1 for each cause for which the scenario is not protected.',
-    ['scenario', 'kind'],
-    (set) => {
-      for (const [scenario, state] of known)
-        for (const kind of stateAt(state, clock.now()).gaps ?? []) set({ scenario, kind }, 1);
-    },
-  );
-  gauge(
-    'antipode_last_execution',
-    '1 for the kind and phase of the latest failover, switchover, failback or restore.',
-    ['scenario', 'kind', 'phase'],
-    (set) => {
-      for (const [scenario, { lastExecution }] of known)
-        if (lastExecution !== undefined)
-          set({ scenario, kind: lastExecution.kind, phase: lastExecution.phase }, 1);
-    },
-  );
-  gauge(
-    'antipode_scenario_region',
-    '1 for the region where the scenario runs, and for the one that it has left.',
-    ['scenario', 'role', 'region'],
-    (set) => {
-      for (const [scenario, { regions }] of known)
-        for (const role of ['active', 'previous'] as const) {
-          const region = regions?.[role];
-          if (region !== undefined) set({ scenario, role, region }, 1);
-        }
-    },
-  );
+  const gapHelp = '1 for each cause for which the scenario is not protected.';
+  gauge('antipode_protection_gap', gapHelp, ['kind'], (state, set) => {
+    for (const kind of stateAt(state, clock.now()).gaps ?? []) set({ kind }, 1);
+  });
+  const lastHelp = '1 for the kind and phase of the latest failover, switchover, failback or restore.';
+  gauge('antipode_last_execution', lastHelp, ['kind', 'phase'], ({ lastExecution: last }, set) => {
+    if (last !== undefined) set({ kind: last.kind, phase: last.phase }, 1);
+  });
+  const regionHelp = '1 for the region where the scenario runs, and for the one that it has left.';
+  gauge('antipode_scenario_region', regionHelp, ['role', 'region'], ({ regions }, set) => {
+    for (const role of ['active', 'previous'] as const) {
+      const region = regions?.[role];
+      if (region !== undefined) set({ role, region }, 1);
+    }
+  });
   for (const [name, condition] of [
     ['antipode_scenario_fence', 'Fenced'],
     ['antipode_scenario_replication', 'Replicated'],
   ] as const)
-    gauge(name, `1 for the reason of the condition ${condition}.`, ['scenario', 'reason'], (set) => {
-      for (const [scenario, state] of known) {
-        const { reason } = state.conditions.find(({ type }) => type === condition) ?? {};
-        if (reason !== undefined) set({ scenario, reason }, 1);
-      }
+    gauge(name, `1 for the reason of the condition ${condition}.`, ['reason'], (state, set) => {
+      const { reason } = state.conditions.find(({ type }) => type === condition) ?? {};
+      if (reason !== undefined) set({ reason }, 1);
     });
   const conditions = conditionMetrics(registry, 'antipode_scenario_condition', 'scenario');
   return {
@@ -103,18 +84,17 @@ export interface DrTestFacts {
 /** DR test metrics: the interval, the time since the last success, and the last result. */
 export function drTestMetrics(registry: Registry, clock: Clock) {
   const known = new Map<string, DrTestFacts>();
-  const addGauge = scenarioGauges(collectedGauges(registry), known);
-  addGauge('antipode_proof_age_seconds', 'Time since the last successful DR test.', ({ provenAt }) =>
-    provenAt === undefined ? undefined : Math.max(0, toSeconds(elapsed(provenAt, clock.now()))),
+  const gauge = collectedGauges(registry, 'scenario', known);
+  gauge('antipode_proof_age_seconds', 'Time since the last successful DR test.', [], ({ provenAt }, set) => {
+    if (provenAt !== undefined) set({}, Math.max(0, toSeconds(elapsed(provenAt, clock.now()))));
+  });
+  gauge('antipode_proof_interval_seconds', 'Interval between scheduled DR tests.', [], ({ interval }, set) =>
+    set({}, interval && toSeconds(interval)),
   );
-  addGauge('antipode_proof_interval_seconds', 'Interval between scheduled DR tests.', ({ interval }) =>
-    interval === undefined ? undefined : toSeconds(interval),
-  );
-  addGauge(
-    'antipode_proof_succeeded',
-    '1 if the last finished DR test passed, 0 if it failed.',
-    ({ succeeded }) => (succeeded === undefined ? undefined : Number(succeeded)),
-  );
+  const resultHelp = '1 if the last finished DR test passed, 0 if it failed.';
+  gauge('antipode_proof_succeeded', resultHelp, [], ({ succeeded }, set) => {
+    if (succeeded !== undefined) set({}, Number(succeeded));
+  });
   return {
     drTest: (scenario: string, facts: DrTestFacts) => void known.set(scenario, facts),
     forgetDrTest: (scenario: string) => void known.delete(scenario),
