@@ -26,6 +26,7 @@ import {
 } from '../../domain/views/region/plan.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
+import { orError } from '../../system/runtime/deadline.ts';
 import { announcement, promptForName, withYesOption, type YesOption } from '../commands/confirm.ts';
 import { withKeepOptions } from '../commands/execution-commands.ts';
 import {
@@ -232,15 +233,12 @@ async function readPolicies(
   namespace: string | undefined,
   signal: AbortSignal,
 ): Promise<Read<readonly PolicyObject[]>> {
-  try {
-    const scope = namespace === undefined ? {} : { namespace };
-    const { items } = await objective.list(resourceOf(drPolicyKind), scope, signal);
-    return { value: parsedPolicies(items), notes: [] };
-  } catch (error) {
-    // A failover must not depend on them.
-    if (!(error instanceof KubeError)) throw error;
-    return { value: [], notes: [`unprotected namespaces are not shown: ${error.message}`] };
-  }
+  const scope = namespace === undefined ? {} : { namespace };
+  const list = await orError(objective.list(resourceOf(drPolicyKind), scope, signal), KubeError);
+  // A failover must not depend on them.
+  if (list instanceof KubeError)
+    return { value: [], notes: [`unprotected namespaces are not shown: ${list.message}`] };
+  return { value: parsedPolicies(list.items), notes: [] };
 }
 
 async function operate(

@@ -1,7 +1,9 @@
 /** Reads the Secrets that receivers refer to. They are not cached, so a rotation takes effect with the next message. */
+
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { secretReader } from '../../system/kube/requests.ts';
+import { orError } from '../../system/runtime/deadline.ts';
 
 export type SecretValues = Readonly<Record<string, string>>;
 
@@ -19,21 +21,17 @@ export function receiverSecrets(
 ): (namespace: string | undefined, name: string, signal: AbortSignal) => Promise<ReceiverSecret> {
   return async (namespace = operatorNamespace, name, signal) => {
     const subject = `Secret ${namespace}/${name}`;
-    try {
-      const data = await secretReader(objective, namespace)(name, signal);
-      if (data === undefined) return { kind: 'unreadable', message: `${subject} does not exist` };
-      const decoded = Object.entries(data).map(
-        ([key, value]) => [key, Buffer.from(String(value), 'base64').toString('utf8')] as const,
-      );
-      return { kind: 'read', subject, values: Object.fromEntries(decoded) };
-    } catch (error) {
-      if (!(error instanceof KubeError)) throw error;
-      const message =
-        error.code === 'Forbidden'
-          ? `the operator is not permitted to read ${subject}: grant access with a Role in that namespace`
-          : `${subject} cannot be read: ${error.message}`;
+    const data = await orError(secretReader(objective, namespace)(name, signal), KubeError);
+    if (data === undefined) return { kind: 'unreadable', message: `${subject} does not exist` };
+    if (data instanceof KubeError) {
+      const forbidden = `the operator is not permitted to read ${subject}: grant access with a Role in that namespace`;
+      const message = data.code === 'Forbidden' ? forbidden : `${subject} cannot be read: ${data.message}`;
       return { kind: 'unreadable', message };
     }
+    const decoded = Object.entries(data).map(
+      ([key, value]) => [key, Buffer.from(String(value), 'base64').toString('utf8')] as const,
+    );
+    return { kind: 'read', subject, values: Object.fromEntries(decoded) };
   };
 }
 

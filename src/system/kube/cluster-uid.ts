@@ -2,7 +2,7 @@
 
 import type { Log } from '../runtime/log.ts';
 import type { Cluster } from './cluster.ts';
-import { KubeError } from './errors.ts';
+import { ifPermitted } from './requests.ts';
 import { NAMESPACES } from './resource-types.ts';
 
 /** @throws KubeError, with code Forbidden if RBAC denies the read */
@@ -14,18 +14,15 @@ export async function readClusterUid(
 }
 
 /** @returns undefined, after logging a warning, if RBAC denies the read. @throws KubeError for other failures */
-export async function clusterUid(
+export function clusterUid(
   cluster: Pick<Cluster, 'get'>,
   log: Log,
   signal: AbortSignal,
 ): Promise<string | undefined> {
-  try {
-    return await readClusterUid(cluster, signal);
-  } catch (error) {
-    if (!(error instanceof KubeError && error.code === 'Forbidden')) throw error;
-    const remedy =
-      'grant the operator permission to get it, or the recovery points of recreated scenarios are never pruned';
-    log.warn({ problem: error.message }, `namespace kube-system cannot be read: ${remedy}`);
-    return undefined;
-  }
+  const remedy =
+    'grant the operator permission to get it, or the recovery points of recreated scenarios are never pruned';
+  return ifPermitted(
+    () => readClusterUid(cluster, signal),
+    (problem) => void log.warn({ problem }, `namespace kube-system cannot be read: ${remedy}`),
+  );
 }

@@ -6,7 +6,7 @@
 import { createHash } from 'node:crypto';
 import { isFields } from '../../../api/fields.ts';
 import { counted } from '../../../domain/base/first-few.ts';
-import { elapsed, formatDuration, fromRfc3339, type Instant, millis } from '../../../domain/base/time.ts';
+import { elapsed, formatDuration, fromRfc3339, millis } from '../../../domain/base/time.ts';
 import { type StepSpan, spanOf } from '../../../domain/executions/report/critical-path.ts';
 import { isCheck } from '../build-report.ts';
 import type { ExecutionRecord, ReportObjective, ReportStep } from '../report.ts';
@@ -186,11 +186,10 @@ function stepsTable(steps: readonly ReportStep[]): Markup {
 <p class="soft">Times are UTC. Solid: applying changes. Pale: waiting for readiness.</p>`;
 }
 
-const momentOf = (time: string | undefined): Instant | undefined => fromRfc3339(time ?? '');
 /** Steps that never started sort last. */
-const startOf = ({ startedAt }: ReportStep): number => momentOf(startedAt) ?? Number.MAX_SAFE_INTEGER;
+const startOf = ({ startedAt }: ReportStep): number => fromRfc3339(startedAt) ?? Number.MAX_SAFE_INTEGER;
 const endOf = (step: ReportStep): number =>
-  step.startedAt === undefined ? 0 : (momentOf(step.finishedAt) ?? 0);
+  step.startedAt === undefined ? 0 : (fromRfc3339(step.finishedAt) ?? 0);
 
 function row(step: ReportStep, all: { readonly from: number; readonly to: number }): Markup {
   const { id, kind, phase, startedAt, message, notes = [] } = step;
@@ -212,7 +211,7 @@ function bar(
 ): Markup {
   const scale = 100 / Math.max(1, all.to - all.from);
   const place = (time: number): number => Math.round(Math.max(0, time - all.from) * scale * 10) / 10;
-  const applied = Math.min(Math.max(momentOf(appliedAt) ?? to, from), to);
+  const applied = Math.min(Math.max(fromRfc3339(appliedAt) ?? to, from), to);
   // Keep very short steps visible, even at the right edge.
   const start = Math.min(place(from), 99);
   const whole = Math.max(1, place(to) - start);

@@ -7,6 +7,7 @@
 import type { ClientRequest } from 'node:http';
 import type { RequestOptions } from 'node:https';
 import { createSecureContext, type SecureContext } from 'node:tls';
+import { isDeepStrictEqual } from 'node:util';
 import { Agent, buildConnector, errors } from 'undici';
 import { WebSocket } from 'ws';
 import { isFields } from '../../../api/fields.ts';
@@ -155,7 +156,7 @@ export function createConnectionPool(
       closed.signal.throwIfAborted();
       const material = materialOf(options);
       const current = agents.get(use);
-      if (current !== undefined && sameMaterial(current.material, material))
+      if (current !== undefined && isDeepStrictEqual(current.material, material))
         return through(current.agent, options);
       if (current !== undefined) retire(current.agent);
       const agent = createAgent(use, material, maxConnections, proxy);
@@ -267,14 +268,6 @@ function materialOf(options: RequestOptions): TlsMaterial {
 function asBuffer(value: unknown): Buffer | undefined {
   if (Buffer.isBuffer(value)) return value;
   return typeof value === 'string' ? Buffer.from(value) : undefined;
-}
-
-function sameMaterial(a: TlsMaterial, b: TlsMaterial): boolean {
-  return same(a.ca, b.ca) && same(a.cert, b.cert) && same(a.key, b.key) && a.servername === b.servername;
-}
-
-function same(a: Buffer | undefined, b: Buffer | undefined): boolean {
-  return a === undefined || b === undefined ? a === b : a.equals(b);
 }
 
 function headersOf({ headers, auth }: RequestOptions): RequestHeaders {

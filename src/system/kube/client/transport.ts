@@ -408,8 +408,7 @@ function worthRetrying(status: number, request: Pick<ApiRequest, 'repeat' | 'ret
 
 /** Whether the failure guarantees that the server never received the request. */
 function neverSent(failure: unknown): boolean {
-  if (failure instanceof ProxyError) return true;
-  return failure instanceof Error && 'code' in failure && failure.code === 'ECONNREFUSED';
+  return failure instanceof ProxyError || textAt(failure, 'code') === 'ECONNREFUSED';
 }
 
 /** Parses a Retry-After header. API servers send whole seconds. */

@@ -17,7 +17,7 @@ import {
 } from '../../../domain/base/time.ts';
 import { describeError, type Log } from '../../runtime/log.ts';
 import type { Cluster } from '../cluster.ts';
-import { KubeError } from '../errors.ts';
+import { unlessCode } from '../requests.ts';
 import { EVENTS } from '../resource-types.ts';
 import { throttledLog } from '../watch/watch-log.ts';
 import type { EventRecorder } from './events.ts';
@@ -114,13 +114,8 @@ async function write(recorder: Recorder, pending: PendingEvent, signal: AbortSig
   if (before !== undefined) {
     before.count += 1;
     const patch = { count: before.count, lastTimestamp: wholeSeconds(clock) };
-    try {
-      await cluster.mergePatch(EVENTS, before, patch, signal);
-      return;
-    } catch (error) {
-      // The server expires Events after an hour or less, so create it again.
-      if (!(error instanceof KubeError && error.code === 'NotFound')) throw error;
-    }
+    // The server expires Events after an hour or less, so create it again.
+    if (await unlessCode(cluster.mergePatch(EVENTS, before, patch, signal), 'NotFound', false)) return;
   }
   const event = eventOf(recorder.deps, pending);
   const { name, namespace = NAMESPACE_OF_CLUSTER_SCOPED } = event.metadata;
