@@ -24,30 +24,36 @@ const restic = { repository: 'db', snapshot: '', key: '', root, bytes: 0, bytesU
 const volumes = [{ claim: 'PersistentVolumeClaim/shop/db', strategy: 'Mover', reason: '', restic } as const];
 
 test.each([
-  ['Healthy', '0.5.0', 'failed'],
-  ['Healthy', ANTIPODE_VERSION, 'done'],
+  ['Healthy', '0.5.0', 'failed', ['Close']],
+  ['Healthy', ANTIPODE_VERSION, 'done', ['Close']],
+  // It answers, so it would be fenced, and its final capture would need the mover.
+  ['Degraded', '0.5.0', 'failed', ['Close']],
+  ['Failed', '0.5.0', 'failed', ['Close']],
   // Its pre-filled volumes may be current, and there is nothing to stop.
-  ['Failed', '0.5.0', 'done'],
-])('preparing a failover from a %s source to a mover of %s is %s', async (sourceVerdict, version, kind) => {
-  const target = memoryCluster('eu-north', { '': ['ConfigMap'] });
-  target.put(moverSettingsOf(version));
-  const { plan, ...world } = worldOf([pendingStep('Close')]);
-  const point = { ...openPoint(), manifest: { ...manifestOf(), volumes } };
-  const context: StepContext = {
-    step: pendingStep('Prepare'),
-    world: { ...world, plan: { ...plan, sourceVerdict } },
-    cache: emptyCache(),
-    deps: depsOf({
-      ...servicesOf(() => engineOf({ point })),
-      clusters: { objective: untouchable, region: () => ({ kind: 'available', cluster: target.cluster }) },
-    }),
-    age: millis(0),
-    record: () => undefined,
-    readerFor: (cluster) => createPassReader(cluster, []),
-  };
-  const { signal } = new AbortController();
+  ['Failed', '0.5.0', 'done', []],
+] as const)(
+  'a failover from a %s source to a mover of %s is %s before %j',
+  async (sourceVerdict, version, kind, steps) => {
+    const target = memoryCluster('eu-north', { '': ['ConfigMap'] });
+    target.put(moverSettingsOf(version));
+    const { plan, ...world } = worldOf(steps.map((one) => pendingStep(one)));
+    const point = { ...openPoint(), manifest: { ...manifestOf(), volumes } };
+    const context: StepContext = {
+      step: pendingStep('Prepare'),
+      world: { ...world, plan: { ...plan, sourceVerdict } },
+      cache: emptyCache(),
+      deps: depsOf({
+        ...servicesOf(() => engineOf({ point })),
+        clusters: { objective: untouchable, region: () => ({ kind: 'available', cluster: target.cluster }) },
+      }),
+      age: millis(0),
+      record: () => undefined,
+      readerFor: (cluster) => createPassReader(cluster, []),
+    };
+    const { signal } = new AbortController();
 
-  expect(await inRegion(context, signal, (restoring) => prepareMove(restoring, signal))).toMatchObject({
-    kind,
-  });
-});
+    expect(await inRegion(context, signal, (restoring) => prepareMove(restoring, signal))).toMatchObject({
+      kind,
+    });
+  },
+);
