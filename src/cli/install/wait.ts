@@ -2,7 +2,7 @@
 import type { KubeObject } from '../../api/object.ts';
 import { formatDuration, type Millis, seconds } from '../../domain/base/time.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
-import { MAX_PARALLEL_REQUESTS } from '../../system/kube/requests.ts';
+import { findOne, MAX_PARALLEL_REQUESTS } from '../../system/kube/requests.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';
 import { pollUntil } from '../../system/runtime/poll.ts';
 import type { CliContext } from '../context.ts';
@@ -44,14 +44,8 @@ export const describe = ({ kind, metadata: { namespace, name } }: KubeObject): s
   `${kind} ${namespace === undefined ? '' : `${namespace}/`}${name}`;
 
 /** The stored form of a manifest. @throws KubeError */
-export async function liveObject(
-  cluster: Cluster,
-  object: KubeObject,
-  signal: AbortSignal,
-): Promise<KubeObject | undefined> {
-  const type = await cluster.typeFor(object, signal);
-  return type && cluster.get(type, object.metadata, signal);
-}
+export const liveObject = (cluster: Cluster, object: KubeObject, signal: AbortSignal) =>
+  findOne(cluster, object, object.metadata, signal);
 
 /** Deletes the objects kind by kind, and waits until they are gone. @throws InstallError, KubeError */
 export async function removeAll(cluster: Cluster, objects: readonly KubeObject[], run: Run): Promise<void> {

@@ -3,8 +3,7 @@
 import { tolerationsFor } from '../../domain/data/volumes/scheduling.ts';
 import { isSchedulableNode } from '../../domain/objects/nodes.ts';
 import type { Cluster } from './cluster.ts';
-import { KubeError } from './errors.ts';
-import { listOf } from './requests.ts';
+import { listOf, unlessForbidden } from './requests.ts';
 import { NODES } from './resource-types.ts';
 
 /**
@@ -18,11 +17,8 @@ export async function tolerationsIn(
   signal: AbortSignal,
   tolerations: readonly unknown[] = [],
 ): Promise<readonly unknown[]> {
-  try {
-    const nodes = (await listOf(cluster, NODES, {}, signal)).filter(isSchedulableNode);
-    return [...tolerations, ...tolerationsFor(undefined, nodes, { tolerations })];
-  } catch (error) {
-    if (error instanceof KubeError && error.code === 'Forbidden') return tolerations;
-    throw error;
-  }
+  const nodes = await unlessForbidden(listOf(cluster, NODES, {}, signal), undefined);
+  return nodes === undefined
+    ? tolerations
+    : [...tolerations, ...tolerationsFor(undefined, nodes.filter(isSchedulableNode), { tolerations })];
 }
