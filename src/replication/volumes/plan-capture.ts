@@ -122,15 +122,21 @@ export async function planVolumeCapture(
   const databases = await planDatabases(choices, members, planning, signal);
   await databases.removeLeftoverLocks(signal);
   if (databases.stuckLocks.length > 0) return stillLocked(databases);
-  const context = { ...planning, limits, locked: databases.awaitedClaims, online: databases.online };
+  const context = { ...planning, timeout, limits, locked: databases.awaitedClaims, online: databases.online };
+  const standBy = async (isPrepared: boolean): Promise<void> => {
+    for (const { method, items } of assignedBy(choices))
+      await method.standBy?.(items, { ...context, isPrepared }, signal);
+  };
+  await standBy(false);
   const prepared: Batch<PreparedCopy>[] = [];
   for (let round = 0; round <= databases.lastRound; round += 1)
     for (const { name, method, items } of assignedIn(round, choices, databases)) {
-      const copy = await method.prepare(items, { ...context, timeout }, signal);
+      const copy = await method.prepare(items, context, signal);
       failed = databases.withDependentPvcs(new Map([...failed, ...copy.problems]));
       if (mustAbandon({ ...request, choices, failed })) return incomplete(failed);
       prepared.push({ round, name, copy });
     }
+  await standBy(true);
   return {
     kind: 'planned',
     ...context,
@@ -140,7 +146,6 @@ export async function planVolumeCapture(
     startedAt,
     failed,
     wanted: snapshotRequestsOf(choices),
-    timeout,
     prepared,
     databases,
     warnings,

@@ -58,6 +58,32 @@ const DIRECTIVES: Readonly<Record<string, Directive>> = {
   'end-faults': (world) => world.faults.endActive(),
   'expect-unattended': expectUnattended,
   'expect-rpo': expectRpo,
+  /** Some captures in the first region, which need no new Pod if its movers wait. */
+  'expect-no-new-movers': async (world) => {
+    const before = world.faults.writes.length;
+    await world.wait(2 * world.rpoSeconds);
+    const started = world.faults.writes.slice(before).includes(`${world.regions[0].name}:POST:pods`);
+    world.judge('mover-lingers', started && 'a steady capture has started a mover Pod');
+  },
+  /** Deletes the Pods of an application, whose disks may then be needed on another node. */
+  'expect-movers-to-follow': async (world, [application]) => {
+    const [source] = world.regions;
+    const idle = () =>
+      world.waitingMovers.in(source).filter((pod) => world.waitingMovers.isIdle(source, pod));
+    const isBetweenCaptures = () =>
+      scenarios(world).every(
+        ({ status }) => Date.parse(status?.replication?.nextAt ?? '') > world.now + 5000,
+      );
+    await world.until(2 * world.rpoSeconds, isBetweenCaptures);
+    const movers = new Set(idle().map(({ metadata }) => metadata.uid));
+    for (const pod of source.api.all('Pod', application)) source.api.remove(pod);
+    await world.wait(2);
+    const isHeld = idle().some(({ metadata }) => movers.has(metadata.uid) && !metadata.deletionTimestamp);
+    world.judge(
+      'production-starved',
+      (movers.size === 0 || isHeld) && 'no mover has left with its application',
+    );
+  },
   'expect-copied': async (world) => {
     const uncopied = () =>
       scenarios(world).find(({ metadata: { name }, status }) => {

@@ -14,8 +14,9 @@ const object = (spec: object, metadata = {}): KubeObject => ({
 test.each([
   ['a folder of the node', { hostPath: {} }, undefined, minutes(5), minutes(2)],
   ['a CSI volume without attachments', { csi: {} }, { attachRequired: false }, minutes(5), minutes(2)],
-  ['a cloud disk', { csi: {} }, {}, undefined, seconds(30)],
-  ['a CSI volume without a CSIDriver', { csi: {} }, undefined, undefined, seconds(30)],
+  ['a cloud disk', { csi: {} }, {}, minutes(5), seconds(30)],
+  ['a CSI volume without a CSIDriver', { csi: {} }, undefined, minutes(5), seconds(30)],
+  ['an NFS share', { nfs: {} }, undefined, undefined, undefined],
   ['a shared volume', { hostPath: {}, accessModes: ['ReadWriteMany'] }, undefined, undefined, undefined],
 ])('how long a mover waits with %s', (_what, spec, driverSpec, betweenCopies, forMove) => {
   const [volume, driver] = [
@@ -25,6 +26,7 @@ test.each([
 
   expect(waitFor({ kind: 'Copies', rpo: minutes(1) }, volume, driver)).toBe(betweenCopies);
   expect(waitFor({ kind: 'Copies', rpo: minutes(5) }, volume, driver)).toBeUndefined();
+  expect(waitFor({ kind: 'Lock' }, volume, driver)).toBe(betweenCopies && minutes(2));
   expect(waitFor({ kind: 'Move' }, volume, driver)).toBe(forMove);
 });
 

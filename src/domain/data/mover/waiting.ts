@@ -9,20 +9,20 @@ import { type Millis, minutes, seconds } from '../../base/time.ts';
 import { type PodRequest, type SeLinuxSettings, seLinuxBeside } from './pod.ts';
 import { failure, type MoverResult, moverProgress, moverResult } from './task.ts';
 
-/** Why another task is expected. */
+/** Why another task is expected. `Lock`: within one capture, while the application's writes wait for it. */
 export type Occasion =
-  { readonly kind: 'Move' } | { readonly kind: 'Copies'; readonly rpo: Millis | undefined };
+  { readonly kind: 'Move' | 'Lock' } | { readonly kind: 'Copies'; readonly rpo: Millis | undefined };
 
 const FREQUENT_RPO = minutes(2);
 /** On busy nodes, captures are further apart than the RPO. Replacing the movers each time would add to that load. */
 const COPIES_WAIT = minutes(5);
-const MOVE_WAIT = minutes(2);
-/** An attachment counts towards its node's limit, and keeps the volume from other nodes. */
+const SINGLE_WAIT = minutes(2);
+/** In a move, a mover outlasts the application's Pod, so its attachment could keep the volume from other nodes. */
 const ATTACHED_MOVE_WAIT = seconds(30);
 
 /** @returns undefined if no mover waits on this occasion, whatever its volume */
 export function longestWait(occasion: Occasion): Millis | undefined {
-  if (occasion.kind === 'Move') return MOVE_WAIT;
+  if (occasion.kind !== 'Copies') return SINGLE_WAIT;
   const { rpo } = occasion;
   return rpo !== undefined && rpo <= FREQUENT_RPO ? COPIES_WAIT : undefined;
 }
@@ -39,14 +39,14 @@ export function waitFor(
   const has = (source: string): boolean => at(volume, 'spec', source) !== undefined;
   // The caches of a lasting mount could hide what other nodes have written.
   if (arrayAt(volume, 'spec', 'accessModes').some((mode) => mode !== 'ReadWriteOnce')) return undefined;
-  if (has('hostPath') || has('local') || at(driver, 'spec', 'attachRequired') === false)
-    return longestWait(occasion);
-  return has('csi') && occasion.kind === 'Move' ? ATTACHED_MOVE_WAIT : undefined;
+  if (!has('csi')) return has('hostPath') || has('local') ? longestWait(occasion) : undefined;
+  const isAttached = at(driver, 'spec', 'attachRequired') !== false;
+  return isAttached && occasion.kind === 'Move' ? ATTACHED_MOVE_WAIT : longestWait(occasion);
 }
 
 /** In one region. Frequent copies leave room for a move. */
 export const maxWaitingPods = ({ kind }: Occasion, maxPods: number): number =>
-  maxPods * (kind === 'Move' ? 24 : 16);
+  maxPods * (kind === 'Copies' ? 16 : 24);
 
 /** A volume that is read beside the Pod that uses it. */
 export interface ReadVolume {

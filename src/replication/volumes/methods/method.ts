@@ -32,6 +32,8 @@ import type { VerificationTarget } from '../verify/shared-lists.ts';
 
 /** All methods throw KubeError and StoreError. */
 export interface ReplicationMethod {
+  /** Gets the PVCs of all rounds: before the first `prepare`, and again after the last, before anything is locked. */
+  standBy?(all: readonly Assignment[], context: CopyContext, signal: AbortSignal): Promise<void>;
   /** Does the slow part of a capture that needs no frozen application. It is called even without PVCs. */
   prepare(claims: readonly Assignment[], context: CopyContext, signal: AbortSignal): Promise<PreparedCopy>;
   /** Checks that the copies of a published recovery point exist. */
@@ -80,6 +82,8 @@ export interface CopyContext {
   /** Keys of the PVCs whose data must be fixed when `untilConsistent` resolves, for a database's lock or order. */
   readonly locked?: ReadonlySet<string>;
   readonly online: OnlineBackups;
+  /** Set for the second `standBy`. */
+  readonly isPrepared?: boolean;
   /** Shorter timeouts, by key of the PVC. */
   readonly limits?: ReadonlyMap<string, Millis> | undefined;
   readonly clock: Clock;

@@ -47,6 +47,35 @@ test.each([
 });
 
 test.each([
+  ['reader', ['stuck']],
+  ['staging', []],
+] as const)(
+  'of the waiting %s Pods on a lost node, these are deleted by force: %j',
+  async (purpose, expected) => {
+    const [{ signal }, clock] = [new AbortController(), manualClock()];
+    const { cluster, put } = memoryCluster('west', { '': ['Pod'] });
+    const { labels } = ownerMetadataFor(creator, purpose, 'p');
+    const metadata = {
+      labels: { ...labels, 'antipode.dev/waits': 'true' },
+      deletionTimestamp: '2027-01-01T00:00:00Z',
+    };
+    put(anObject('Pod', 'antipode-data/stuck', { metadata, status: { phase: 'Running' } }));
+    const forced: string[] = [];
+    const region: typeof cluster = {
+      ...cluster,
+      remove: async (_type, { name }, _signal, options) =>
+        options?.gracePeriodSeconds === 0 && forced.push(name) > 0,
+    };
+
+    for (const one of await findTemporaries(region, signal))
+      if (fateOf({ ...one, owner: 'working' }).kind === 'remove')
+        await removeTemporary(one, { region, late: lateContents(clock), now: clock.now() }, signal);
+
+    expect(forced).toEqual(expected);
+  },
+);
+
+test.each([
   ['are removed once the group is gone', true, true, 0],
   ['stay with the group', true, false, 3],
   ['stay if a point is restored from one member', false, true, 3],

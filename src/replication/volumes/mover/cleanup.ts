@@ -1,7 +1,7 @@
 /** Entry file: finds the temporary objects of all scenarios in a region by their labels, and removes them. */
 
-import { at, textAt } from '../../../api/fields.ts';
-import type { KubeObject } from '../../../api/object.ts';
+import { at, definedFields, textAt } from '../../../api/fields.ts';
+import { isPresent, type KubeObject } from '../../../api/object.ts';
 import { PURPOSE_LABEL, RECOVERY_POINT_ANNOTATION, SCENARIO_LABEL } from '../../../api/ownership.ts';
 import type { Instant } from '../../../domain/base/time.ts';
 import type { Temporary } from '../../../domain/data/mover/leftovers.ts';
@@ -77,6 +77,10 @@ const workOf = (object: KubeObject): string =>
 const isDelivered = (object: KubeObject): boolean =>
   object.kind === PERSISTENT_VOLUMES.kind && handOverStage(object, undefined).kind === 'Delivered';
 
+/** On a lost node it never ends, and would keep the disk attached after the application's Pod is deleted by force. */
+const isStoppingReader = (object: KubeObject): boolean =>
+  isWaitingPod(object) && labelOf(object, PURPOSE_LABEL) === 'reader' && !isPresent(object);
+
 const familyOf = ({ kind }: KubeObject) =>
   kind === GROUP.kind || kind === GROUP_CONTENT.kind ? GROUPED : SINGLE;
 
@@ -117,9 +121,9 @@ export async function findTemporaries(
   );
   const objects = lists
     .flat()
-    .filter((object) => object.metadata.deletionTimestamp === undefined && !isDelivered(object));
+    .filter((one) => (isPresent(one) || isStoppingReader(one)) && !isDelivered(one));
   const pods = new Map<string, Temporary['pod']>();
-  for (const pod of objects.filter(({ kind }) => kind === PODS.kind))
+  for (const pod of objects.filter((one) => one.kind === PODS.kind && isPresent(one)))
     if (pods.get(workOf(pod)) !== 'running' && !(await lacksTask(pod, region, signal)))
       pods.set(workOf(pod), podState(pod).kind);
   const snapshots = lists.flat().filter((one) => one.kind === familyOf(one).snapshot.kind);
@@ -168,6 +172,8 @@ export async function removeTemporary(
   if (isInputContent(object)) return removeContent(asScratch(object), familyOf(object), region, signal);
   if (purpose === 'point') return removeObjects([asScratch(object)], familyOf(object), region, late, signal);
   if (object.kind === PVCS.kind) return removeClaim(object, region, signal);
+  const byForce = definedFields({ uid: object.metadata.uid, gracePeriodSeconds: 0 });
+  if (isStoppingReader(object)) return void (await region.remove(PODS, object.metadata, signal, byForce));
   if (object.kind === PODS.kind && purpose === 'staging')
     await recordUnattendedFill(object, region, now, signal);
   return removeOne(region, object, signal);

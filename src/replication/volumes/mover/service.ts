@@ -25,7 +25,7 @@ import {
 import { volumeOfClaim } from '../persistent-volumes.ts';
 import { asBound, boundTo, withoutSource, withSourceOf } from '../place/pre-bind.ts';
 import { type MoverDeps, moverAccess, settingsIn } from './access.ts';
-import { prepareCopies } from './backup/copy.ts';
+import { arrangeReaders, prepareCopies } from './backup/copy.ts';
 import { startReadersForMove } from './backup/waiting-reader.ts';
 import { checkSqlite } from './check-sqlite.ts';
 import { removeAbandonedClones, removeStaging } from './cleanup.ts';
@@ -69,6 +69,7 @@ export const moverOperations = (mover: MoverDeps, creatorFor: OwnerOf): Omit<Mov
 });
 
 export const moverMethod: ReplicationMethod = {
+  standBy: arrangeReaders,
   prepare: prepareCopies,
 
   // `maintain` verifies that the recovery region can restore the data, which may take hours the first time.

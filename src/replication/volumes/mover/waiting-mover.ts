@@ -38,6 +38,8 @@ export interface Duty {
   readonly firstTask?: number;
   /** It has read ahead of a move, which may take hours and holds only for its own mount. */
   isIrreplaceable?(): boolean;
+  /** Calls `onLeave` when an application begins to leave the node, because a heartbeat would delay its volume. */
+  watch?(onLeave: () => void, signal: AbortSignal): void;
   /** Asked with each heartbeat while it has no task. */
   isInTheWay(signal: AbortSignal): Promise<boolean>;
   /** @param mayBeWorking the Pod may be running a task, or have a result that nobody has collected */
@@ -57,6 +59,7 @@ export class WaitingMover implements WaitingPod {
   readonly #tasks = new Map<number, SentTask & { readonly wake: () => void }>();
   #attachment: Attachment | undefined;
   #heardAt: Tick | undefined;
+  #isUnwanted = false;
   #idle: { readonly since: Tick; readonly limit: Millis };
 
   constructor(access: MoverAccess, duty: Duty, wait: Millis) {
@@ -108,6 +111,13 @@ export class WaitingMover implements WaitingPod {
   collect(taskId: number): void {
     this.#tasks.delete(taskId);
     this.keepFor(this.#idle.limit);
+    if (this.#isUnwanted) this.#giveWay();
+  }
+
+  /** Ends it as soon as it has no task. An interrupted copy would only continue in another Pod on the same node. */
+  #giveWay(): void {
+    this.#isUnwanted = true;
+    if (this.#tasks.size === 0) this.end();
   }
 
   /**
@@ -126,13 +136,14 @@ export class WaitingMover implements WaitingPod {
     };
     let isStuck = false;
     try {
+      this.#duty.watch?.(() => this.#giveWay(), this.#ending.signal);
       const pod = await this.#untilStarted(await this.#duty.start(process));
       isStuck = pod !== undefined && podState(pod).kind === 'starting';
       if (pod !== undefined && podState(pod).kind === 'running') await this.#hold(pod);
     } catch (error) {
       if (!this.hasEnded) warn('a waiting mover is given up', error);
     }
-    if (this.#heardAt === undefined) {
+    if (this.#heardAt === undefined && !this.#isUnwanted) {
       onUnusable();
       warn('a waiting mover did not answer, so each copy gets its own Pod for a while');
     }

@@ -15,6 +15,7 @@ import {
 import { bytesOf, type MoverDemand } from '../../../../domain/data/mover/admission.ts';
 import { isCopiedAsBlocks } from '../../../../domain/data/mover/block-copy.ts';
 import { podToFollow } from '../../../../domain/data/mover/source-node.ts';
+import { longestWait, type Occasion } from '../../../../domain/data/mover/waiting.ts';
 import { driverOf } from '../../../../domain/data/volumes/drivers.ts';
 import { hasHookBeforeCapture } from '../../../../domain/data/volumes/pvc-users.ts';
 import { requestedExclusions } from '../../../../domain/data/volumes/requested-strategy.ts';
@@ -55,11 +56,8 @@ export async function prepareCopies(
 ): Promise<PreparedCopy> {
   const { clock, online, spec } = context;
   const direct = claims.filter(({ choice }) => snapshotFor(choice) === undefined);
-  // Without a snapshot, hooks must hold for the whole copy. A pass before them keeps that short.
-  const quiesced = direct.filter(
-    ({ surveyed }) => surveyed.isQuiesced || context.locked?.has(objectKey(surveyed.claim)),
-  );
-  await arrangeReaders(direct, quiesced, context, signal);
+  // A pass before the hooks and locks keeps them short.
+  const quiesced = direct.filter((one) => isHeld(one, context));
   const firstPassAt = clock.now();
   const copier =
     (pass: Pass, copying: AbortSignal): CopyParts =>
@@ -101,7 +99,8 @@ export async function prepareCopies(
             ...(await copyAll(rest, { at, snapshots, onCopied }, context, finishing)),
           ]);
           await removeSpentSnapshots([...unreleased], copies, snapshots, context, finishing);
-          if (context.regions.isSourceFenced === true) endReaders(placeOf(context));
+          if (context.regions.isSourceFenced === true || occasionOf(context).kind === 'Lock')
+            endReaders(placeOf(context));
           return copies;
         },
       };
@@ -111,22 +110,33 @@ export async function prepareCopies(
 
 const placeOf = ({ mover, creator, regions }: CopyContext) => ({ mover, creator, region: regions.source });
 
-async function arrangeReaders(
-  direct: readonly Assignment[],
-  locked: readonly Assignment[],
+/** Without a snapshot, hooks and locks must hold for the whole copy. */
+const isHeld = (one: Assignment, { locked }: CopyContext): boolean =>
+  one.surveyed.isQuiesced || locked?.has(keyOf(one)) === true;
+
+function occasionOf({ spec }: CopyContext): Occasion {
+  const copies = { kind: 'Copies', rpo: parseDuration(spec.objectives.rpo) } as const;
+  return longestWait(copies) === undefined ? { kind: 'Lock' } : copies;
+}
+
+/** Starts the readers of all rounds, so that no Pod starts under a lock. See `ReplicationMethod.standBy`. */
+export async function arrangeReaders(
+  claims: readonly Assignment[],
   context: CopyContext,
   signal: AbortSignal,
 ): Promise<void> {
-  const { spec, regions, previous = [] } = context;
+  const [{ spec, regions, previous = [], isPrepared = false }, occasion] = [context, occasionOf(context)];
   const copies = new Map(previous.map(({ claim, restic }) => [claim, restic]));
-  const candidates = direct.map((one) => ({
-    ...one.surveyed,
-    last: copies.get(keyOf(one)),
-    isLocked: locked.includes(one),
-  }));
+  const candidates = claims
+    .filter(({ choice }) => snapshotFor(choice) === undefined)
+    .map((one) => {
+      const [last, isLocked] = [copies.get(keyOf(one)), isHeld(one, context)];
+      return { ...one.surveyed, last, isLocked, isFirst: last === undefined && !(isLocked && isPrepared) };
+    });
   if (regions.isSourceFenced === true) return endReaders(placeOf(context), candidates);
-  const occasion = { kind: 'Copies', rpo: parseDuration(spec.objectives.rpo) } as const;
-  await keepReaders(candidates, occasion, { ...placeOf(context), volumes: spec.replication.volumes }, signal);
+  if (isPrepared && !candidates.some(({ isLocked }) => isLocked)) return;
+  const wanted = candidates.filter(({ isLocked }) => isLocked || occasion.kind === 'Copies');
+  await keepReaders(wanted, occasion, { ...placeOf(context), volumes: spec.replication.volumes }, signal);
 }
 
 const keyOf = ({ surveyed }: Assignment): string => objectKey(surveyed.claim);

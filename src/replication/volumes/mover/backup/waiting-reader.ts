@@ -3,7 +3,7 @@
  * planned move has them read ahead while the application still runs.
  */
 import { arrayAt, numberAt, textAt } from '../../../../api/fields.ts';
-import { type KubeObject, objectKey, parseRefKey } from '../../../../api/object.ts';
+import { isPresent, type KubeObject, objectKey, parseRefKey } from '../../../../api/object.ts';
 import type { VolumesSpec } from '../../../../api/v1alpha1/dr-scenario-volumes.ts';
 import { between, minutes, seconds } from '../../../../domain/base/time.ts';
 import { isCopiedAsBlocks } from '../../../../domain/data/mover/block-copy.ts';
@@ -11,7 +11,6 @@ import { isReadAhead, isSmallCopy } from '../../../../domain/data/mover/daily-re
 import { podToFollow } from '../../../../domain/data/mover/source-node.ts';
 import { failure, type MoverResult, type MoverTask } from '../../../../domain/data/mover/task.ts';
 import {
-  longestWait,
   NO_TASK,
   type Occasion,
   placementBeside,
@@ -21,7 +20,6 @@ import {
 import { podsUsingPvc } from '../../../../domain/data/volumes/pvc-users.ts';
 import { snapshotTimeoutOf } from '../../../../domain/data/volumes/snapshots.ts';
 import type { ResticCopy } from '../../../../domain/objects/point-format/point.ts';
-import type { Cluster } from '../../../../system/kube/cluster.ts';
 import { getOne, listOf, MAX_PARALLEL_REQUESTS } from '../../../../system/kube/requests.ts';
 import { PODS, PVCS } from '../../../../system/kube/resource-types.ts';
 import { outcomeOf } from '../../../../system/request-outcome.ts';
@@ -31,7 +29,7 @@ import type { MoveStart } from '../../../volume-requests.ts';
 import type { PointOwner } from '../../kinds.ts';
 import { volumeOfClaim } from '../../persistent-volumes.ts';
 import type { ReadAhead, Reader } from '../../waiting-movers.ts';
-import { type MoverAccess, type MoverDeps, moverAccess } from '../access.ts';
+import { type MoverAccess, moverAccess } from '../access.ts';
 import { moverId, moverMarks, moverSelector, repositoryFor, uniqueName } from '../marks.ts';
 import {
   bandwidthShare,
@@ -47,9 +45,7 @@ import { exclusively } from '../repository/repository-lock.ts';
 import { createAlias } from '../source-volumes.ts';
 import { type Duty, isNodeClosed, WaitingMover, waitWith } from '../waiting-mover.ts';
 
-interface Place {
-  readonly mover: MoverDeps;
-  readonly region: Cluster;
+interface Place extends Pick<MoverAccess, 'mover' | 'region'> {
   readonly creator: PointOwner;
 }
 
@@ -61,8 +57,9 @@ interface Source {
 
 /** A volume that is about to be read without a snapshot. */
 interface Candidate extends Source {
-  /** A first copy can take hours, and needs a Pod that is not evicted. */
   readonly last: ResticCopy | undefined;
+  /** A first copy can take hours, and needs a Pod that is not evicted. */
+  readonly isFirst: boolean;
   readonly isLocked: boolean;
 }
 
@@ -105,12 +102,9 @@ export async function keepReaders(
   place: Place & { readonly volumes: VolumesSpec | undefined },
   signal: AbortSignal,
 ): Promise<void> {
-  const wanted =
-    longestWait(occasion) === undefined
-      ? []
-      : candidates.filter(
-          ({ claim, users }) => users.length > 0 && !isCopiedAsBlocks(claim, place.volumes ?? {}),
-        );
+  const wanted = candidates.filter(
+    ({ claim, users }) => users.length > 0 && !isCopiedAsBlocks(claim, place.volumes ?? {}),
+  );
   endReaders(place, wanted);
   const waiting = place.mover.waiting;
   if (waiting === undefined || wanted.length === 0) return;
@@ -137,19 +131,19 @@ export async function keepReaders(
 }
 
 async function asReadVolume(
-  { claim, volume, users, last, isLocked }: Candidate,
+  { claim, volume, users, last, isFirst, isLocked }: Candidate,
   occasion: Occasion,
   access: MoverAccess,
   signal: AbortSignal,
 ): Promise<ReadVolume | undefined> {
   const { user } = podToFollow(claim, users, false);
-  if (volume === undefined || last === undefined || user === undefined) return undefined;
+  if (volume === undefined || isFirst || user === undefined) return undefined;
   if (textAt(user, 'status', 'phase') !== 'Running' || user.metadata.deletionTimestamp !== undefined)
     return undefined;
   const wait = await waitWith(volume, occasion, access, signal);
   if (wait === undefined || (await isNodeClosed(textAt(user, 'spec', 'nodeName'), access, signal)))
     return undefined;
-  const mayShare = !isLocked && last.sample !== undefined && isSmallCopy(last.bytes, last.sample.files);
+  const mayShare = !isLocked && last?.sample !== undefined && isSmallCopy(last.bytes, last.sample.files);
   return { claim, volume, user, wait, mayShare };
 }
 
@@ -181,6 +175,17 @@ function newReader(
       return startWithTask(access, pod, NO_TASK, signal);
     },
     isIrreplaceable: () => reader.isForMove && reader.ahead.size > 0,
+    watch: (onLeave, signal) => {
+      for (const [name, uid] of new Map(volumes.map(({ user }) => [user.metadata.name, user.metadata.uid]))) {
+        const onChange = (): void => {
+          const pod = informer.get({ namespace, name });
+          const isLeaving = !isPresent(pod) || pod?.metadata.uid !== uid;
+          if (isLeaving && !reader.isForMove && informer.position() !== undefined) onLeave();
+        };
+        const only = { namespace, fieldSelector: `metadata.name=${name}` };
+        const informer = region.informer(PODS, { ...only, onChange, onList: onChange }, signal);
+      }
+    },
     isInTheWay: async (signal) => {
       const pods = await listOf(region, PODS, { namespace }, signal);
       if (volumes.some((held) => !isBeside(reader, held, podsUsingPvc(held.claim.metadata.name, pods))))
@@ -268,7 +273,8 @@ export async function startReadersForMove(request: MoveStart & Place, signal: Ab
     const neighbours = pods.get(namespace) ?? (await listOf(region, PODS, { namespace }, signal));
     pods.set(namespace, neighbours);
     const volume = await volumeOfClaim(claim, region, signal);
-    candidates.push({ claim, volume, users: podsUsingPvc(name, neighbours), last, isLocked: false });
+    const users = podsUsingPvc(name, neighbours);
+    candidates.push({ claim, volume, users, last, isFirst: false, isLocked: false });
   }
   await keepReaders(candidates, { kind: 'Move' }, request, signal);
   const access = await moverAccess(request.mover, region, request.volumes, signal);
