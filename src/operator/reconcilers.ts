@@ -50,6 +50,7 @@ import { proberFor } from '../system/probes/prober.ts';
 import type { Random } from '../system/runtime/backoff.ts';
 import { createSlots } from '../system/runtime/slots.ts';
 import { countedStore } from '../system/store/counted-store.ts';
+import { recentReads } from '../system/store/recent-reads.ts';
 import { createStores, type OpenStore } from '../system/store/stores.ts';
 import { ANTIPODE_VERSION } from '../system/version.ts';
 import type { Options } from './options.ts';
@@ -88,7 +89,8 @@ export function createReconcilers(
   const { namespace, notify } = options;
   const secrets = secretReader(objective, namespace);
   const keyring = installedKeyring(objective, namespace, clock);
-  const openStore: OpenStore = (...place) => countedStore(outside.openStore(...place), metrics.storeRequest);
+  const [withRecall, { storeRequest }] = [recentReads(clock), metrics];
+  const openStore: OpenStore = (...at) => withRecall(countedStore(outside.openStore(...at), storeRequest));
   const stores = createStores(options.stores, {
     secrets,
     keyring,

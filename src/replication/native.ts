@@ -11,6 +11,7 @@ import { ScenarioTooLargeError } from '../system/memory/size-limits.ts';
 import type { Log } from '../system/runtime/log.ts';
 import { inParallel } from '../system/runtime/parallel.ts';
 import { createRateLimiter, parseBandwidth, type RateLimiter } from '../system/store/rate-limit.ts';
+import { recently } from '../system/store/recent-reads.ts';
 import { rateLimited, type Store } from '../system/store/store.ts';
 import { capture } from './capture/capture.ts';
 import { type CaptureCache, scenarioKey } from './capture/capture-cache.ts';
@@ -92,8 +93,8 @@ export function nativeServices(given: NativeEngineDeps): Services {
   const trials = createDriverKnowledge(clock);
   const { samples } = trials;
   const deps = { ...given, busy, cache, manifests, trials, samples };
-  const open = (name: string, signal: AbortSignal) =>
-    openTimed(store, name, clock, signal, retainer(memory, name));
+  const open = (name: string, signal: AbortSignal, from = store) =>
+    openTimed(from, name, clock, signal, retainer(memory, name));
   const engine: Engine = {
     capture: async (scenario, spec, regions, signal) => {
       const limited = { ...deps, store: rateLimited(store, rateLimiterOf(spec, clock)) };
@@ -231,7 +232,8 @@ export function nativeServices(given: NativeEngineDeps): Services {
       region,
       signal,
     ) => {
-      const published = await publishedPoint(store, point, signal);
+      const recent = recently(store, 'followUp');
+      const published = await publishedPoint(recent, point, signal);
       if (published === undefined) return { restores: new Map(), warnings: [] };
       const { resources, replication } = request.spec;
       const creator = creatorFor(scenario);
@@ -242,7 +244,7 @@ export function nativeServices(given: NativeEngineDeps): Services {
         region,
         mover,
         open: async (opening: AbortSignal) => {
-          const stored = { ...(await open(point, opening)), access };
+          const stored = { ...(await open(point, opening, recent)), access };
           const wanted = wantedPoint(stored, resources, replication.transforms);
           return asRestored?.(wanted, opening) ?? wanted;
         },

@@ -401,7 +401,7 @@ export const SAFEGUARDS: Record<string, Safeguard> = {
       },
       {
         file: 'src/replication/capture/capture-cache.ts',
-        from: 'checkPoint(store, name, digest, signal)',
+        from: "checkPoint(recently(store, 'none'), name, digest, signal)",
         to: 'Promise.resolve()',
       },
     ],

@@ -19,6 +19,7 @@ import type {
 } from '../../domain/objects/point-format/point.ts';
 import { orError } from '../../system/runtime/deadline.ts';
 import type { Log } from '../../system/runtime/log.ts';
+import { recently } from '../../system/store/recent-reads.ts';
 import { exists, type Store } from '../../system/store/store.ts';
 import { PointDamagedError, type PublishedPoint } from '../engine.ts';
 import type { SourceObjects } from '../objects/compare.ts';
@@ -257,7 +258,7 @@ export async function damageWarnings(
   { manifest: { name }, digest }: PublishedPoint,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
-  const damage = await orError(checkPoint(store, name, digest, signal), PointDamagedError);
+  const damage = await orError(checkPoint(recently(store, 'none'), name, digest, signal), PointDamagedError);
   if (damage === undefined) return [];
   log.warn({ point: name, store: store.location }, damage.message);
   return [`this recovery point replaces a damaged one: ${damage.message}`];

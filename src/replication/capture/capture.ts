@@ -18,7 +18,7 @@ import { requiredKey } from '../../system/store/store.ts';
 import type { CaptureResult, PublishedPoint, Regions } from '../engine.ts';
 import { manifestKey, pointName } from '../points/layout.ts';
 import { type ListingDeps, manifestKeys, publishedPoints, storeProblem } from '../points/list.ts';
-import { recordConfirmation } from '../points/ownership-marker.ts';
+import { nameTakenError, recordConfirmation } from '../points/ownership-marker.ts';
 import { newestPoint } from '../points/points.ts';
 import { type Draft, freeName, publish } from '../points/publish.ts';
 import { checkStoreWritable } from '../points/store-checks.ts';
@@ -328,6 +328,9 @@ async function publishPoint(
   const sequence = nextSequence(await publishedPoints(deps, scenario, keys, signal));
   const desiredName = pointName(scenario, unnamed.capturedAt);
   const name = unnamed.name === '' ? await freeName(store, desiredName, busy, signal) : unnamed.name;
+  const isUnchecked = cache.get(scenarioKey(scenario))?.confirmedVolumes !== undefined;
+  if (isUnchecked && (await freeName(store, name, new Set(), signal)) !== name)
+    throw nameTakenError(store, name);
   const draft = { ...unnamed, name, sequence, addresses, ...(objective === undefined ? {} : { objective }) };
   const like = last?.verifiedAt === undefined || last.point.key !== key.id ? undefined : last.point.manifest;
   busy.add(name);

@@ -13,7 +13,7 @@ import { pvcNameFromKey } from '../../domain/data/volumes/unprotected.ts';
 import { FINISHED } from '../../system/runtime/deadline.ts';
 import { type Store, StoreError } from '../../system/store/store.ts';
 import type { CaptureResult, Regions } from '../engine.ts';
-import { pointName } from '../points/layout.ts';
+import { manifestKey, pointName } from '../points/layout.ts';
 import type { ManifestCache } from '../points/list.ts';
 import { newestPoint } from '../points/points.ts';
 import { freeName } from '../points/publish.ts';
@@ -67,14 +67,17 @@ export async function captureWithData(
   pvcs: readonly KubeObject[],
   signal: AbortSignal,
 ): Promise<CaptureResult> {
-  const { busy, spec, regions, podWatch } = capture;
+  const { busy, spec, regions, podWatch, last } = capture;
   const common = { spec, regions, podWatch, ...(await learnFromNewest(capture, signal)) };
   const names: string[] = [];
   let directFailure: string | undefined;
   const attempt = async (claims: readonly KubeObject[]): Promise<AttemptResult> => {
     // Each attempt uses its own name, because the first attempt's snapshots may still be terminating.
     const desired = pointName(capture.scenario, toRfc3339(capture.volumes.clock.now()));
-    const name = await freeName(capture.store, desired, busy, signal);
+    // The next point is probably confirmed too, and then has no name. Otherwise `publishPoint` checks it.
+    const isOwnName = busy.has(desired) || capture.manifests.summaries.has(manifestKey(desired));
+    const isDeferred = last?.confirmedVolumes !== undefined && !isOwnName;
+    const name = isDeferred ? desired : await freeName(capture.store, desired, busy, signal);
     busy.add(name);
     names.push(name);
     const ending = new AbortController();

@@ -62,12 +62,14 @@ export async function confirmOwnership(
   signal: AbortSignal,
 ): Promise<void> {
   const found = await store.get(ownershipMarkerKey(name), signal);
-  if (found !== undefined && Buffer.compare(found, body) === 0) return;
-  throw new StoreError(
+  if (found === undefined || Buffer.compare(found, body) !== 0) throw nameTakenError(store, name);
+}
+
+export const nameTakenError = (store: Store, name: string): StoreError =>
+  new StoreError(
     'StoreBusy',
     `another operator is writing the recovery point ${name} to ${store.location}: give each operator its own spec.replication.store.s3.prefix; the next capture will use a different name`,
   );
-}
 
 /** Records in the store that a point was verified, for an objective cluster that loses its status. @throws StoreError */
 export async function recordVerification(

@@ -5,6 +5,7 @@ import type { RepositoryHealth } from '../../domain/data/mover/repository-health
 import { snapshotId } from '../../domain/objects/point-format/copy-records.ts';
 import type { ResticCopy } from '../../domain/objects/point-format/point.ts';
 import { orError } from '../../system/runtime/deadline.ts';
+import { type ReadAge, recently } from '../../system/store/recent-reads.ts';
 import { type Store, StoreError, type Version } from '../../system/store/store.ts';
 import { sha256 } from '../objects/digest.ts';
 import { readRecord } from './record-file.ts';
@@ -17,8 +18,10 @@ export async function readHealth(
   store: Store,
   repository: string,
   signal: AbortSignal,
+  age: ReadAge = 'none',
 ): Promise<RepositoryHealth> {
-  return (await readRecord(store, RECORDS.repositoryHealth, healthKey(repository), signal)) ?? {};
+  const from = recently(store, age);
+  return (await readRecord(from, RECORDS.repositoryHealth, healthKey(repository), signal)) ?? {};
 }
 
 /** The IDs of a repository's snapshots. @throws StoreError */

@@ -3,9 +3,11 @@
  * so that both a directory and S3 can implement it.
  */
 import type { ObjectLockSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
-import type { Instant } from '../../domain/base/time.ts';
+import type { Instant, Millis } from '../../domain/base/time.ts';
 import type { Keyring, RecoveryKey } from '../../domain/objects/point-format/recovery-key.ts';
 import type { RateLimiter } from './rate-limit.ts';
+
+export type Body = Uint8Array | undefined;
 
 export interface Store {
   /**
@@ -52,6 +54,8 @@ export interface Store {
   list(prefix: string, signal: AbortSignal): Promise<readonly string[]>;
   /** Like `list`, with the size of each object. Absent unless the store is an S3 bucket. @throws StoreError */
   readonly sizes?: (prefix: string, signal: AbortSignal) => Promise<ReadonlyMap<string, number | undefined>>;
+  /** Answers from an earlier call, or else calls `get`. Only the operator has it. See recent-reads.ts. */
+  readonly recall?: (key: string, maxAge: Millis, get: () => Promise<Body>) => Promise<Body>;
   /** Removing a missing key is not an error. @throws StoreError */
   remove(key: string, signal: AbortSignal): Promise<void>;
   /** The recovery key for what is stored here. The store itself neither encrypts nor decrypts. Default: no key. */

@@ -25,7 +25,7 @@ import type { MaintenanceResult } from './maintenance.ts';
 interface Request extends IntegrityRequest {
   /** Changes whenever work has ended that may have found or repaired damage. */
   readonly occasion: string;
-  /** Like `occasion`, without refreshes and checks, which record the damage that they find. */
+  /** Like `occasion`, without confirmations, refreshes and checks, which record the damage that they find. */
   readonly listingOccasion: string;
 }
 
@@ -55,7 +55,8 @@ export type Inspection = ReadonlyMap<string, readonly InspectedCopy[]>;
 type InspectionDeps = JobQueues & Deps<'store' | 'clock' | 'log'>;
 
 const INTERVAL = minutes(5);
-const LISTING_LIFETIME = minutes(1);
+/** A capture that confirms a point has seen its snapshots, so a listing would only find the loss of older ones. */
+const LISTING_LIFETIME = minutes(3);
 
 export function inspectionRequestOf(
   inputs: ScenarioInputs,
@@ -68,10 +69,9 @@ export function inspectionRequestOf(
     : undefined;
   const { attemptedAt, checkedAt, pruneAt } = maintenance ?? {};
   const { digest } = recoveryPoint ?? {};
-  const listingOccasion = JSON.stringify([digest, replication?.lastFinishedAt, lastExecution, pruneAt]);
-  return (
-    request && { ...request, listingOccasion, occasion: `${listingOccasion} ${attemptedAt} ${checkedAt}` }
-  );
+  const listingOccasion = JSON.stringify([digest, replication?.consecutiveFailures, lastExecution, pruneAt]);
+  const occasion = [listingOccasion, replication?.lastFinishedAt, attemptedAt, checkedAt].join();
+  return request && { ...request, listingOccasion, occasion };
 }
 
 export function createInspections(deps: InspectionDeps): BackgroundJobs<Request, Inspection> {
@@ -120,7 +120,10 @@ async function inspect(
     for (const { claim, repository, snapshot, overlay, trackedAt } of copies) {
       const key = `${store.location} ${repository}`;
       const found = repositories.get(key) ?? {
-        health: unlessForgotten(await readHealth(store, repository, signal), known.get(key)?.health),
+        health: unlessForgotten(
+          await readHealth(store, repository, signal, 'followUp'),
+          known.get(key)?.health,
+        ),
         listing: recent(known.get(key)) ?? {
           snapshots: await snapshotsIn(store, repository, signal),
           occasion,

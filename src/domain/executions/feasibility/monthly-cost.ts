@@ -47,12 +47,12 @@ const RETAINED_SHARE = 7 / 30;
 
 /** The requests of the operator and of restic. test/bench/requests.ts compares them with a count at the bucket. */
 const REQUESTS = {
-  point: { writes: 6, reads: 22 },
-  copy: { writes: 15, reads: 34 },
-  confirmation: { writes: 2, reads: 15 },
-  unchangedCopy: { writes: 2, reads: 18 },
-  volumeMinute: { writes: 0.5, reads: 2 },
-  minute: { writes: 0.7, reads: 3 },
+  point: { writes: 6, reads: 19 },
+  copy: { writes: 15, reads: 25 },
+  confirmation: { writes: 2, reads: 2 },
+  unchangedCopy: { writes: 2, reads: 7 },
+  volumeMinute: { writes: 0.5, reads: 1 },
+  minute: { writes: 0.7, reads: 1.5 },
   prune: { writes: 25, reads: 100 },
   /** Object Lock lists the versions in every folder, and locks each new file. */
   lock: { writes: 20, reads: 7 },

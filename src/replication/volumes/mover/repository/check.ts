@@ -43,7 +43,7 @@ export async function checkRepositories(
   const [now, since] = [mover.clock.now(), mover.clock.tick()];
   const due: DueCheck[] = [];
   for (const { repository, bytes: fileBytes } of volumes.flatMap(({ restic }) => restic ?? [])) {
-    const health = await readHealth(mover.store, repository, signal);
+    const health = await readHealth(mover.store, repository, signal, 'followUp');
     const { rotation: state = firstRotation(now), bytes = fileBytes } = health;
     // Recorded first, so that checks that never succeed become overdue.
     if (health.rotation === undefined) await updateHealth(mover, repository, { rotation: state }, signal);

@@ -93,7 +93,7 @@ export async function withHealing(
 ): Promise<MoverResult | string> {
   const { store, clock, log } = mover;
   const startedAt = clock.now();
-  const { damage } = await readHealth(store, repository, signal);
+  const { damage } = await readHealth(store, repository, signal, 'step');
   if (damage !== undefined) await beforeRepair(store, repository, signal);
   const result = await copy(damage === undefined ? 'Check' : 'Repair');
   if (typeof result === 'string') return result;

@@ -7,6 +7,7 @@ import { REPOSITORIES, snapshotKey } from '../../../../domain/data/mover/reposit
 import type { ResticCopy } from '../../../../domain/objects/point-format/point.ts';
 import { MAX_PARALLEL_REQUESTS } from '../../../../system/kube/requests.ts';
 import { inParallel } from '../../../../system/runtime/parallel.ts';
+import { recently } from '../../../../system/store/recent-reads.ts';
 import { StoreError } from '../../../../system/store/store.ts';
 import { sha256 } from '../../../objects/digest.ts';
 import { readIntact } from '../../../points/repositories.ts';
@@ -89,7 +90,7 @@ async function openCheaply(
   const { store, slots, format, log } = access.mover;
   const [folder, { password }] = [`${REPOSITORIES}${repository}/`, access.connection(repository)];
   const [config, ...files] = await Promise.all([
-    store.get(`${folder}config`, signal),
+    recently(store, 'step').get(`${folder}config`, signal),
     ...keys.map((key) => readIntact(store, key, signal)),
   ]);
   if (config === undefined || format === undefined) return undefined;

@@ -160,7 +160,7 @@ async function refresh(
 ): Promise<VolumeEvidence | string> {
   const { mover, region } = staging;
   // The volume may be the last intact copy, so it is left alone until the repair.
-  const { damage } = await readHealth(mover.store, staging.restic.repository, signal);
+  const { damage } = await readHealth(mover.store, staging.restic.repository, signal, 'followUp');
   if (damage !== undefined) return explainFailure(failure('RepositoryDamaged', damage), region.name);
   const staged = (await stagedClaims(region, stagingSelector(staging), signal)).at(-1);
   const volume = staged && (await volumeOfClaim(staged, region, signal));
