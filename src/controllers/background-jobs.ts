@@ -79,8 +79,8 @@ export interface JobDefinition<Request, Result> {
   readonly slot?: (request: Request, result: Result | undefined) => SlotRequest;
   /** Whether the caller must be told of a new result. Default: always. */
   readonly isNews?: (before: Result | undefined, result: Result | undefined) => boolean;
-  /** Schedules the next run. Default: none until the job is started again. */
-  readonly next?: (result: Result | undefined, keys: number) => Next;
+  /** Schedules the next run. Default: none until the job is started again. `isUntold`: the result is new, but no news. */
+  readonly next?: (result: Result | undefined, keys: number, isUntold?: boolean) => Next;
   /** Combines a new request with the previous one. Default: the new request. */
   readonly merged?: (request: Request, before: Request | undefined) => Request;
 }
@@ -186,8 +186,9 @@ async function runJob<Request, Result>(
     unfollow();
     job.stop = undefined;
   }
-  if (job.result !== result && isNews(result, job.result)) callers.add(keyText(key));
-  return next(job.result, jobs.size);
+  const isTold = job.result !== result && isNews(result, job.result);
+  if (isTold) callers.add(keyText(key));
+  return next(job.result, jobs.size, job.result !== result && !isTold);
 }
 
 function abortRun(job: Job<unknown, unknown>): void {

@@ -29,7 +29,6 @@ import type { IsForeign } from '../shard.ts';
 import type { CaptureEnd, CaptureSubject } from './capture/capture.ts';
 import { unpreparedAfter } from './capture/database-poller.ts';
 import { recordGraph } from './capture/graph-record.ts';
-import { REPORT_START_AFTER } from './capture/replication-status.ts';
 import { type Context, type DRScenarioDeps, resetReplication } from './context.ts';
 import { decide } from './decide.ts';
 import { startDueTest } from './dr-test/schedule.ts';
@@ -108,13 +107,11 @@ export function drScenarioReconciler(
     jobs.ownerRecords.start(key, ownerRecordRequestOf(inputs));
     if (ended !== undefined) jobs.captures.acknowledge(key, ended);
     if (status !== undefined) report(run, capture, status, { ...deps, log });
-    const isStartUnreported =
-      outcome.replication.kind === 'running' && status?.replication?.nextAt !== undefined;
-    return after(
-      isStartUnreported
-        ? REPORT_START_AFTER
-        : requeueDelay(decision, capture !== undefined, context.starts.size, clock.tick()),
-    );
+    // The jobs got the status from before the capture. A plain confirmation gives them nothing new.
+    const isSteady = [inputs.parsed.status, status].every((one) => one?.phase === 'Protected');
+    const isPlain = attempt?.kind === 'unchanged' && isSteady && next.kind === 'wait';
+    const hasNews = capture !== undefined && !isPlain;
+    return after(requeueDelay({ ...decision, capture: next }, hasNews, context.starts.size, clock.tick()));
   };
   return (key, signal) => reconcile(key, signal).finally(() => deps.pacing.finish(keyText(key)));
 }

@@ -112,6 +112,7 @@ async function outage(): Promise<void> {
 
 await world.scheduler.run(async () => {
   install(world);
+  await dr(world, `key create ${world.keyFile}`);
   for (const operator of world.operators) operator.start();
   await world.wait(30);
   for (let index = 0; index < count; index++) declare(`app-${index}`);

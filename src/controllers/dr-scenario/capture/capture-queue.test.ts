@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { aScenarioInputs, shopSpec } from '../../../../test/support/dr-scenario/inputs.ts';
+import { manualClock } from '../../../../test/support/manual-clock.ts';
 import { instant, type Millis, millis, minutes, tick } from '../../../domain/base/time.ts';
 import type { Length } from '../../../domain/executions/protection/earliest-deadline.ts';
 import { keyFromText } from '../../../system/kube/controller/reconciler.ts';
@@ -14,11 +15,11 @@ function running() {
   const started: string[] = [];
   const woken: string[] = [];
   const queued: string[] = [];
-  let passed = 0;
+  const clock = manualClock(instant(0));
   const captures = createCaptures({
     queue: { add: (name) => void queued.push(name) },
     callers: { add: (name) => void woken.push(name) },
-    clock: { now: () => instant(0), tick: () => tick(passed) },
+    clock,
     run: async ({ spec }, stop) => {
       const name = spec.resources.namespaces[0] ?? '';
       started.push(name);
@@ -35,7 +36,7 @@ function running() {
     started,
     woken,
     queued,
-    pass: (time: Millis) => void (passed += time),
+    pass: (time: Millis) => clock.advance(time),
     request: (name: string, deadline: number, region = 'eu-west', length: Length = 'short') =>
       captures.request(key(name), { ...desired(name, deadline, region), length }),
     begin: (name: string) => captures.reconcile(key(name), signal),
@@ -61,12 +62,27 @@ it('runs a requested capture and keeps its outcome until it is acknowledged', as
   end('a');
   await run;
 
-  expect(woken).toEqual(['dr/a', 'dr/a']);
+  expect(woken).toEqual(['dr/a']);
   expect(captures.outcome(key('a'))).toMatchObject({ capture: { message: 'a' } });
   expect(captures.outcome(key('a'))).toMatchObject({ capture: { message: 'a' } });
   acknowledge('a');
   expect(captures.outcome(key('a'))).toBeUndefined();
   expect(captures.state(key('a'))).toEqual({ kind: 'idle' });
+});
+
+it('reports the start of a capture only once it is slow', async () => {
+  const { request, begin, end, pass, woken } = running();
+  request('a', 1);
+  const run = begin('a');
+
+  await pass(millis(1900));
+  expect(woken).toEqual([]);
+  await pass(millis(400));
+  expect(woken).toEqual(['dr/a']);
+
+  end('a');
+  await run;
+  expect(woken).toEqual(['dr/a', 'dr/a']);
 });
 
 it('keeps an outcome that came after the one that is acknowledged', async () => {
@@ -117,14 +133,14 @@ it('never makes a region wait for another', () => {
   expect(started).toEqual(['a', 'b', 'c', 'd', 'alive']);
 });
 
-it('gives the slots of captures that turn out to be long to others in their region', () => {
+it('gives the slots of captures that turn out to be long to others in their region', async () => {
   const { request, begin, started, pass } = running();
   for (const name of ['a', 'b', 'c', 'd']) request(name, 1, 'eu-west', 'unknown');
   request('e', 2);
   for (const name of ['a', 'b', 'c', 'd', 'e']) void begin(name);
   expect(started).toEqual(['a', 'b', 'c', 'd']);
 
-  pass(minutes(2));
+  await pass(minutes(2));
   void begin('e');
 
   expect(started).toEqual(['a', 'b', 'c', 'd', 'e']);

@@ -7,7 +7,7 @@
  *                    └──────────── cancel ───────────────┘
  */
 
-import { between, type Clock, type Instant, seconds, type Tick } from '../../../domain/base/time.ts';
+import { between, type Clock, type Instant, millis, seconds, type Tick } from '../../../domain/base/time.ts';
 import {
   type CaptureChoice,
   type CaptureRequest,
@@ -22,15 +22,13 @@ import {
   keyText,
   type Reconcile,
 } from '../../../system/kube/controller/reconciler.ts';
-import { linkAbort } from '../../../system/runtime/deadline.ts';
+import { linkAbort, waitAtMost } from '../../../system/runtime/deadline.ts';
 import type { JobQueues } from '../../background-jobs.ts';
 import type { CaptureEnd, CaptureSubject } from './capture.ts';
+import { REPORT_START_AFTER } from './replication-status.ts';
 
 /** Concurrent captures that query one source region. A small API server can serve this many beside its own load. */
 const MAX_CAPTURES_PER_REGION = 4;
-
-/** Between first captures, while renewals take all slots of their region. */
-const FIRST_CAPTURE_PAUSE = seconds(10);
 
 /** Every waiting scenario asks for its position regularly, and sorting them all each time would take quadratic time. */
 const MAX_SCHEDULE_AGE = seconds(1);
@@ -68,11 +66,11 @@ export interface Captures {
   readonly reconcile: Reconcile;
 }
 
-/** `callers` receives a scenario when its capture starts and when it ends. */
+/** `callers` receives a scenario when its capture turns out to be slow, and when it ends. */
 export interface CapturesDeps extends JobQueues {
   /** Rejects only when it is aborted. */
   readonly run: (desired: DesiredCapture, signal: AbortSignal) => Promise<CaptureEnd>;
-  readonly clock: Pick<Clock, 'now' | 'tick'>;
+  readonly clock: Clock;
 }
 
 interface Slot {
@@ -86,7 +84,6 @@ interface Slot {
 export function createCaptures(deps: CapturesDeps): Captures {
   const slots = new Map<string, Slot>();
   const outcomes = new Map<string, CaptureEnd>();
-  const firstEndedAt = new Map<string, Tick>();
   let latest: { readonly choice: CaptureChoice; readonly at: Tick } | undefined;
   const schedule = (): CaptureChoice => {
     const [waiting, active]: [CaptureRequest[], RunningCapture[]] = [[], []];
@@ -94,8 +91,7 @@ export function createCaptures(deps: CapturesDeps): Captures {
     for (const { request, running } of slots.values())
       if (running === undefined) waiting.push(request);
       else active.push({ ...request, lasted: between(running.startedAt, now) });
-    const isPausing = (region: string) => now - (firstEndedAt.get(region) ?? -Infinity) < FIRST_CAPTURE_PAUSE;
-    latest = { choice: chooseCaptures(waiting, active, MAX_CAPTURES_PER_REGION, isPausing), at: now };
+    latest = { choice: chooseCaptures(waiting, active, MAX_CAPTURES_PER_REGION), at: now };
     return latest.choice;
   };
   const recentSchedule = (): CaptureChoice =>
@@ -154,10 +150,13 @@ export function createCaptures(deps: CapturesDeps): Captures {
       const unfollow = linkAbort(signal, stop);
       slot.running = { stop, since: deps.clock.now(), startedAt: deps.clock.tick() };
       latest = undefined;
-      deps.callers.add(name);
       try {
         const waited = between(slot.requestedAt, slot.running.startedAt);
-        const end = await deps.run(slot.desired, stop.signal);
+        const running = deps.run(slot.desired, stop.signal);
+        // A little later than the status accepts a start, because timers and timestamps are rounded.
+        await waitAtMost(deps.clock, millis(1.1 * REPORT_START_AFTER), running, new AbortController().signal);
+        if (between(slot.running.startedAt, deps.clock.tick()) >= REPORT_START_AFTER) deps.callers.add(name);
+        const end = await running;
         outcomes.set(name, { ...end, capture: { ...end.capture, waited } });
       } catch (error) {
         // A cancelled capture has no outcome.
@@ -165,7 +164,6 @@ export function createCaptures(deps: CapturesDeps): Captures {
       } finally {
         unfollow();
         slots.delete(name);
-        if (slot.request.isFirst) firstEndedAt.set(slot.request.region, deps.clock.tick());
         deps.callers.add(name);
         offerFreeSlots();
       }

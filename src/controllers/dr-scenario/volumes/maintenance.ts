@@ -1,5 +1,6 @@
 /** The background job that pre-fills a scenario's volumes after each recovery point, and checks and prunes their repositories. */
 
+import { isDeepStrictEqual } from 'node:util';
 import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import { type MissingPoint } from '../../../api/v1alpha1/dr-scenario-points.ts';
 import type { Departure } from '../../../api/v1alpha1/placement.ts';
@@ -9,6 +10,7 @@ import {
   fromRfc3339,
   type Instant,
   instant,
+  millis,
   minutes,
   seconds,
   type Tick,
@@ -29,7 +31,7 @@ import { type Observed, observedProblem } from '../../../domain/records/scenario
 import { type MaintenanceRequest, PointDamagedError } from '../../../replication/engine.ts';
 import { InvalidTransformsError } from '../../../replication/points/transformed-point.ts';
 import type { Maintained, RestoreResults } from '../../../replication/volume-requests.ts';
-import { type Key, keyText } from '../../../system/kube/controller/reconciler.ts';
+import { after, done, type Key, keyText } from '../../../system/kube/controller/reconciler.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
 import { StoreError } from '../../../system/store/store.ts';
 import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
@@ -213,7 +215,15 @@ export function createMaintenance(deps: MaintenanceDeps): Maintenance {
   return createBackgroundJobs(deps, {
     work: (request, last, signal) =>
       work(request, last?.region === request.spec.recovery.region ? last : undefined, deps, signal),
+    isNews: (before, result) => !isDeepStrictEqual(findingsIn(before), findingsIn(result)),
+    // No reconcile starts the next task then.
+    next: (_result, _keys, isUntold) => (isUntold === true ? after(millis(0)) : done),
   });
+}
+
+/** Omits the times of checks that have found nothing, because each new result costs a whole reconcile. */
+function findingsIn({ task: _task, checkedAt, copy, ...others }: Partial<MaintenanceResult> = {}): unknown {
+  return [others, others.checkProblem && checkedAt, copy && [copy.problem]];
 }
 
 async function work(

@@ -144,12 +144,10 @@ describe('first captures', () => {
     { selector: ({ key }) => key },
   );
 
-  it('pause only in a region whose slots are all taken by renewals', () => {
-    const firsts = ['west', 'east'].map((region) => ({ ...request(region, region, 0), isFirst: true }));
-    const running = runningIn('west', 'west', 'east');
+  it('have one slot in a region whose slots are all taken by renewals', () => {
+    const firsts = ['a', 'b'].map((key) => ({ ...request(key, 'west', 0), isFirst: true }));
 
-    expect(chooseCaptures(firsts, running, 2, () => true).start).toEqual(['east']);
-    expect(chooseCaptures(firsts, running, 2, () => false).start).toEqual(['east', 'west']);
+    expect(chooseCaptures(firsts, runningIn('west', 'west'), 2).start).toEqual(['a']);
   });
 
   it('never change which renewals start, and one of them always runs', async () => {

@@ -7,7 +7,7 @@
  * snapshots or move data for hours would otherwise block those that need only seconds.
  *
  * A capture that renews a recovery point never waits for a first capture, whose duration is unknown. First captures get
- * the slots that are left. If none is, they run one at a time with a pause: a busy region must still protect new
+ * the slots that are left. If none is, they have one slot of their own: a busy region must still protect new
  * applications, but each costs the operator as much as several renewals.
  */
 import { compareText } from '../../base/sorting.ts';
@@ -72,13 +72,11 @@ export function captureDeadline(
 /**
  * @param requests the captures that are due and not running
  * @param perRegion the number of slots per region for short captures, and the same number for long ones
- * @param isPausing whether a first capture has just ended in a region
  */
 export function chooseCaptures(
   requests: readonly CaptureRequest[],
   running: readonly RunningCapture[],
   perRegion: number,
-  isPausing: (region: string) => boolean = () => false,
 ): CaptureChoice {
   const loads = new Map<string, Record<'renewals' | 'all' | 'queued', Counts>>();
   const loadOf = (region: string) =>
@@ -96,7 +94,7 @@ export function chooseCaptures(
     const { renewals, all, queued } = loadOf(region);
     const [slot, taken] = [slotFor(length), isFirst ? all : renewals];
     const isFree = taken[slot] < perRegion;
-    const isOnlyFirst = isFirst && total(all) === total(renewals) && !isPausing(region);
+    const isOnlyFirst = isFirst && total(all) === total(renewals);
     if (isOnlyFirst || (isFree && total(taken) < perRegion * totalLimitFactor(length))) {
       start.push(key);
       take(request, slot);
