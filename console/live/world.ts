@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import { API_VERSION } from '../../src/api/v1alpha1/common.ts';
-import { drExecutionKind, drExecutionSpec } from '../../src/api/v1alpha1/dr-execution.ts';
+import { drExecutionKind, type drExecutionSpec } from '../../src/api/v1alpha1/dr-execution.ts';
 import type { Control, InspectRequest } from '../../src/api/v1alpha1/dr-execution-control.ts';
 import { drScenarioKind } from '../../src/api/v1alpha1/dr-scenario.ts';
 import { isDraft } from '../../src/api/v1alpha1/draft-name.ts';
