@@ -11,6 +11,7 @@ import {
   intYaml11Tag,
   loadAll,
   mapTag,
+  YAMLException,
 } from 'js-yaml';
 import { isFields, numberAt, textAt } from './fields.ts';
 
@@ -18,17 +19,35 @@ const intTag: typeof intCoreTag = {
   ...intCoreTag,
   resolve: (text, ...rest) => (/^0o|:/.test(text) ? intCoreTag : intYaml11Tag).resolve(text, ...rest),
 };
+
+/** Ten levels of aliases turn a few lines into gigabytes, and an alias can contain itself. */
+const LIMITS = { addedLength: 2 ** 20, depth: 200 } as const;
+const TOO_LARGE = 'its aliases contain themselves, or expand to too much: write those values out';
+
+/** @returns a function that counts the values and characters of what it is given, and throws once they are too many */
+function sizeCounter(text: string): (value: unknown) => void {
+  let left = 2 * text.length + LIMITS.addedLength;
+  const count = (value: unknown, depth = 0): void => {
+    left -= typeof value === 'string' ? value.length + 1 : 1;
+    if (left < 0 || depth > LIMITS.depth) throw new YAMLException(TOO_LARGE);
+    const parts = isFields(value) ? Object.entries(value).flat() : Array.isArray(value) ? value : [];
+    for (const part of parts) count(part, depth + 1);
+  };
+  return count;
+}
+
 /** Unlike in the standard, `<<` also overwrites the keys before it. */
-const mergingMapTag: typeof mapTag = {
+const mergingMapTag = (count: (value: unknown) => void): typeof mapTag => ({
   ...mapTag,
   addPair: (map, key, value) => {
     if (key !== '<<') return mapTag.addPair(map, key, value);
+    count(value);
     const merged = [value].flat().toReversed();
     if (!merged.every(isFields)) return '<< needs a map or a list of maps';
     for (const pair of merged.flatMap((one) => Object.entries(one))) mapTag.addPair(map, ...pair);
     return '';
   },
-};
+});
 /** JSON has no bytes, so they become text. */
 const binaryTextTag = defineScalarTag(binaryTag.tagName, {
   resolve: (...source) => {
@@ -37,7 +56,6 @@ const binaryTextTag = defineScalarTag(binaryTag.tagName, {
   },
   identify: () => false,
 });
-const schema = CORE_SCHEMA.withTags(boolYaml11Tag, intTag, mergingMapTag, binaryTextTag);
 
 /**
  * Unlike the standard, kubectl accepts any indentation within brackets and quotes, such as a `]` below its key. Each such
@@ -47,7 +65,10 @@ const schema = CORE_SCHEMA.withTags(boolYaml11Tag, intTag, mergingMapTag, binary
  */
 export function parseYaml(text: string, budget = 2 ** 22): readonly unknown[] {
   try {
-    return loadAll(text, { schema, json: true });
+    const schema = CORE_SCHEMA.withTags(boolYaml11Tag, intTag, mergingMapTag(sizeCounter(text)), binaryTextTag);
+    const documents = loadAll(text, { schema, json: true });
+    sizeCounter(text)(documents);
+    return documents;
   } catch (error) {
     const start = text.lastIndexOf('\n', (numberAt(error, 'mark', 'position') ?? 0) - 1) + 1;
     const isUnclosed = /^(---|\s*$)/.test(text.slice(start));

@@ -36,10 +36,10 @@ export interface CliContext {
   readonly ask: ((question: string) => Promise<string>) | undefined;
   readonly environment: Readonly<Record<string, string | undefined>>;
   /**
-   * The text of a file, or of stdin for `-`; undefined when there is no such file. `most`: bytes that it may have.
+   * The text of a file, or of stdin for `-`; undefined when there is no such file.
    * @throws FileTooLargeError
    */
-  readonly read: (path: string, most?: number) => Promise<string | undefined>;
+  readonly read: (path: string) => Promise<string | undefined>;
   /** Creates a file that only the user can read, and flushes it. It never overwrites, or leaves a part. @returns why that failed */
   readonly createPrivateFile: (
     path: string,
@@ -61,7 +61,15 @@ export function styleOf({ isTerminal, environment }: CliContext): Style {
   return isTerminal && (environment['NO_COLOR'] ?? '') === '' ? coloured : plain;
 }
 
+/** For every file that the CLI reads. The largest is a report, whose execution has at most 1.5 MiB. */
+export const MAX_FILE_BYTES = 16 * 2 ** 20;
+
 export class FileTooLargeError extends Error {
   override readonly name = 'FileTooLargeError';
   readonly code = 'FileTooLarge';
+
+  constructor(path: string) {
+    const name = path === '-' ? 'the standard input' : path;
+    super(`${name} is larger than ${MAX_FILE_BYTES / 2 ** 20} MiB: check that it is the right file`);
+  }
 }

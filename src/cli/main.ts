@@ -18,14 +18,15 @@ import { readLimited } from '../system/runtime/read-limited.ts';
 import { openBrowser } from './browser.ts';
 import { COMPLETE } from './commands/completion.ts';
 import { cliClients } from './connection/objective.ts';
-import { FileTooLargeError } from './context.ts';
+import { FileTooLargeError, MAX_FILE_BYTES } from './context.ts';
 import { systemHelm } from './install/system-helm.ts';
+import { line } from './output/table.ts';
 import { runProgram } from './program.ts';
 
-async function read(path: string, maxBytes = Number.POSITIVE_INFINITY): Promise<string | undefined> {
+async function read(path: string): Promise<string | undefined> {
   try {
-    const file = await readLimited(path === '-' ? process.stdin : createReadStream(path), maxBytes);
-    if (file.isTruncated) throw new FileTooLargeError(`is larger than ${maxBytes} bytes`);
+    const file = await readLimited(path === '-' ? process.stdin : createReadStream(path), MAX_FILE_BYTES);
+    if (file.isTruncated) throw new FileTooLargeError(path);
     return decodeText(file.bytes);
   } catch (error) {
     const code = textAt(error, 'code') ?? '';
@@ -126,5 +127,5 @@ async function main(): Promise<void> {
 
 // The bundle is CommonJS, which has no top-level await.
 main().catch((error: unknown) => {
-  process.stderr.write(`antipode: ${stop.signal.aborted ? 'stopped' : describeError(error)}\n`);
+  process.stderr.write(`antipode: ${stop.signal.aborted ? 'stopped' : line(describeError(error))}\n`);
 });

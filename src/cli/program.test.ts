@@ -15,6 +15,12 @@ describe('antipode', () => {
     expect(stderr).toMatch(/^error: /);
   });
 
+  it('keeps its last message on one line', async () => {
+    const { stderr } = await run(['plan', '-f', 'a\nsecond line']);
+
+    expect(stderr).toMatch(/^antipode: a second line .*\n$/);
+  });
+
   it('prints its version', async () => {
     expect(await run(['--version'])).toMatchObject({
       code: 0,

@@ -4,7 +4,6 @@
  */
 
 import { Command, CommanderError } from 'commander';
-import { visible } from '../reporting/report/text.ts';
 import type { Connection } from '../system/kube/client/kubeconfig.ts';
 import { KubeError } from '../system/kube/errors.ts';
 import { ANTIPODE_VERSION } from '../system/version.ts';
@@ -39,7 +38,7 @@ import {
   withCommonOptions,
   withObjective,
 } from './connection/with-objective.ts';
-import { type CliContext, styleOf } from './context.ts';
+import { type CliContext, FileTooLargeError, styleOf } from './context.ts';
 import { addDoctorCommand } from './doctor/doctor-command.ts';
 import { helpText } from './help/page.ts';
 import { readPlannedFile } from './input/scenario-file.ts';
@@ -47,6 +46,7 @@ import { addConnectCommands } from './install/connect-command.ts';
 import { addInstallCommand } from './install/install-command.ts';
 import { addUninstallCommand } from './install/uninstall-command.ts';
 import { explainFailure, type Outcome, problem } from './output/outcome.ts';
+import { line } from './output/table.ts';
 import { addRecoverCommand } from './recover/recover-command.ts';
 import { addResticCommand } from './recover/restic-command.ts';
 import { addExportCommand, addUndeleteCommand } from './recover/store-commands.ts';
@@ -118,17 +118,18 @@ export async function runProgram(args: readonly string[], cli: CliContext): Prom
     await program.parseAsync(isNestedHelp ? [...args.slice(1), '--help'] : [...args], { from: 'user' });
   } catch (error) {
     if (error instanceof CommanderError) return error.exitCode === 0 ? OK : USAGE;
-    if (!(error instanceof KubeError)) throw error;
-    outcome = problem(explainFailure(error));
+    if (error instanceof FileTooLargeError) outcome = problem(error.message);
+    else if (error instanceof KubeError) outcome = problem(explainFailure(error));
+    else throw error;
   }
   return outcome === undefined ? OK : report(outcome, cli);
 }
 
 function report(outcome: Outcome, { stdout, stderr }: CliContext): number {
   if (outcome.text !== undefined) stdout(outcome.text);
-  for (const note of outcome.notes ?? []) stderr(`note: ${visible(note)}\n`);
+  for (const note of outcome.notes ?? []) stderr(`note: ${line(note)}\n`);
   if (outcome.kind === 'done') return OK;
-  stderr(`antipode: ${visible(outcome.message)}\n`);
+  stderr(`antipode: ${line(outcome.message)}\n`);
   return outcome.isIncomplete ? INCOMPLETE : PROBLEM;
 }
 

@@ -1,9 +1,12 @@
 /** Feeds damaged and oversized input to the parsers of external data. Each must return a result or an error message. */
 import * as fc from 'fast-check';
+import { YAMLException } from 'js-yaml';
 import { describe, expect, test } from 'vitest';
 import { patternProblem } from '../../hack/generate/regular-expression.ts';
 import { textAt } from '../../src/api/fields.ts';
+import { parseYaml } from '../../src/api/kubernetes-yaml.ts';
 import { decodeText } from '../../src/api/text-file.ts';
+import { readScenarioFile } from '../../src/cli/input/scenario-file.ts';
 import { parseQuantity } from '../../src/domain/base/quantity.ts';
 import { fromRfc3339, instant, parseDuration } from '../../src/domain/base/time.ts';
 import { parseTarget } from '../../src/domain/graph/dns/desired.ts';
@@ -50,6 +53,16 @@ const PARSERS: readonly Parser[] = [
     name: 'a kubeconfig',
     sample: KUBECONFIG,
     parse: (text) => isValidOrExplained(parseKubeconfig(text, { kind: 'secret' }, instant(0))),
+  },
+  {
+    name: 'a scenario file',
+    sample: `apiVersion: antipode.dev/v1alpha1
+kind: DRScenario
+metadata: &a { name: shop }
+spec: { source: { <<: *a, region: west }, recovery: *a }
+`,
+    parse: (text) =>
+      isValidOrExplained(readScenarioFile(text, { name: 'f', namespace: undefined, fallback: 'dr' })),
   },
   {
     name: 'a CEL expression',
@@ -134,6 +147,39 @@ describe.each(PARSERS)('$name', ({ sample, parse }) => {
       expect([parse(long), parse(sample + long)]).toEqual([true, true]);
     },
   );
+});
+
+test('YAML is refused, or its aliases expand within the limit', async () => {
+  const use = fc.record({ target: fc.nat(2), copies: fc.nat(12), key: fc.constantFrom('k', '<<') });
+  const level = fc.array(use, { maxLength: 2 });
+  await fc.assert(
+    fc.property(fc.array(level, { maxLength: 12 }), (levels) => {
+      const lines = levels.map((uses, index) => {
+        const pairs = uses.map(
+          ({ target, copies, key }) => `${key}: [${`*a${Math.max(0, index + 1 - target)},`.repeat(copies)}]`,
+        );
+        return `a${index + 1}: &a${index + 1} { ${pairs.join(', ')} }`;
+      });
+      const text = [`a0: &a0 { x: ${'y'.repeat(1000)} }`, ...lines].join('\n');
+      try {
+        return JSON.stringify(parseYaml(text)).length < 2 ** 22;
+      } catch (error) {
+        return error instanceof YAMLException;
+      }
+    }),
+    { seed: SEED },
+  );
+});
+
+const levels = Array.from({ length: 10 }, (_, at) => `a${at + 1}: &a${at + 1} [${`*a${at},`.repeat(9)}]`);
+const manyKeys = Array.from({ length: 20_000 }, (_, at) => `k${at}: 1`).join(', ');
+
+test.each([
+  ['ten levels of aliases', ['a0: &a0 x', ...levels].join('\n')],
+  ['an alias that contains itself', 'a: &a { x: *a }'],
+  ['a large map that is merged many times', `a: &a { ${manyKeys} }\nb: [${'{ <<: *a },'.repeat(20_000)}]`],
+])('YAML with %s is refused', (_, text) => {
+  expect(() => parseYaml(text)).toThrow(/aliases/);
 });
 
 test('text files are decoded whatever their bytes are', async () => {

@@ -46,7 +46,7 @@ describe('antipode report verify', () => {
 
     expect(code).toBe(1);
     expect(stdout).toContain('Failover of shop succeeded');
-    expect(stderr).toMatch(/the signature was not verified.*\n.*get secret antipode-report-key/);
+    expect(stderr).toMatch(/the signature was not verified.*get secret antipode-report-key/);
   });
 
   it.each([

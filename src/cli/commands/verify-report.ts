@@ -11,22 +11,17 @@ import { verifiedDownload } from '../../reporting/report/verified-download.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { unlessForbidden } from '../../system/kube/requests.ts';
 import { CONFIG_MAPS } from '../../system/kube/resource-types.ts';
-import { orError } from '../../system/runtime/deadline.ts';
 import { EXPORT_PUBLIC_KEY, type PublicKey, readPublicKey } from '../../system/signing/keys.ts';
 import { noExecution } from '../connection/find-namespace.ts';
 import { EXECUTIONS, executionOf, type ReadExecution } from '../connection/read-overview.ts';
 import type { ScenarioKey } from '../connection/read-scenario.ts';
 import type { TextFormat } from '../connection/with-objective.ts';
-import { type CliContext, FileTooLargeError } from '../context.ts';
+import type { CliContext } from '../context.ts';
 import { done, type Outcome, problem } from '../output/outcome.ts';
 import { reportText, summaryOf } from '../output/report-text.ts';
 import { json } from '../output/table.ts';
 
-/** An execution is at most 1.5 MiB, and its report is not much larger. */
-const MAX_REPORT_MIB = 16;
-const MAX_KEY_MIB = 1;
-
-type Invalid = Extract<PublicKey, { kind: 'invalid' }>;
+const UNREADABLE = 'does not exist or cannot be read';
 
 /** @param keyFile the public key. Without it the report is shown, but the command fails */
 export async function verifyReport(
@@ -36,14 +31,14 @@ export async function verifyReport(
 ): Promise<Outcome> {
   const key = keyFile === undefined ? undefined : await keyIn(keyFile, read);
   if (key?.kind === 'invalid') return problem(`${keyFile} ${key.message}`);
-  const text = await textOf(file, MAX_REPORT_MIB, read);
-  if (typeof text !== 'string') return problem(`${file} ${text.message}`);
+  const text = await read(file);
+  if (text === undefined) return problem(`${file} ${UNREADABLE}`);
   const found = readReport(text, key);
   if (found.kind === 'invalid') return problem(`${file} ${found.message}`);
   const summary = summaryOf(found.report);
   const claimedKeys = found.keyIds.map(visible).join(', ') || 'an unnamed key';
   if (key === undefined) {
-    const message = `the signature was not verified, so anyone could have written this report. It claims to be signed with ${claimedKeys}. Get the public key from a trusted source or from the cluster, and pass it with --key:\n  ${EXPORT_PUBLIC_KEY}`;
+    const message = `the signature was not verified, so anyone could have written this report. It claims to be signed with ${claimedKeys}. Get the public key from a trusted source or from the cluster, and pass it with --key: ${EXPORT_PUBLIC_KEY}`;
     return { kind: 'problem', message, text: `Not verified. The file contains:\n\n${summary}` };
   }
   if (found.isGenuine !== true) {
@@ -55,15 +50,8 @@ export async function verifyReport(
 }
 
 async function keyIn(file: string, read: CliContext['read']): Promise<PublicKey> {
-  const text = await textOf(file, MAX_KEY_MIB, read);
-  return typeof text === 'string' ? readPublicKey(text) : text;
-}
-
-async function textOf(file: string, maxMib: number, read: CliContext['read']): Promise<string | Invalid> {
-  const text = await orError(read(file, maxMib * 1024 * 1024), FileTooLargeError);
-  if (text instanceof FileTooLargeError)
-    return { kind: 'invalid', message: `is larger than ${maxMib} MiB: check that it is the right file` };
-  return text ?? { kind: 'invalid', message: 'does not exist or cannot be read' };
+  const text = await read(file);
+  return text === undefined ? { kind: 'invalid', message: UNREADABLE } : readPublicKey(text);
 }
 
 interface DownloadOptions {

@@ -104,9 +104,12 @@ export async function markContinued(
 /** A damaged journal counts as missing. The region's fence still shows that a recovery has run. */
 function unpack(packed: string): JournalEntry | undefined {
   try {
-    return entry.safeParse(parseJson(gunzipSync(Buffer.from(packed, 'base64')).toString())).data;
+    return entry.safeParse(
+      parseJson(gunzipSync(Buffer.from(packed, 'base64'), { maxOutputLength: 64 * 2 ** 20 }).toString()),
+    ).data;
   } catch (error) {
-    if (error instanceof Error && 'code' in error && String(error.code).startsWith('Z_')) return undefined;
+    if (error instanceof Error && 'code' in error && /^Z_|TOO_LARGE$/.test(String(error.code)))
+      return undefined;
     throw error;
   }
 }

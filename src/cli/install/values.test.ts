@@ -79,3 +79,19 @@ test.each([
 test.each(['- a', 'a: [', 'a: *missing', '<<: 1'])('%s is rejected with the name of the file', (text) => {
   expect(() => parseValuesFile('mine.yaml', text)).toThrow('--values mine.yaml');
 });
+
+test.each(['http://me:hunter2@proxy:3128', 'me:hunter2@proxy:3128', 'http://me:a/b@hunter2@proxy:3128'])(
+  'the plan hides the password of the proxy %s',
+  (httpsProxy) => {
+    const [values, none] = [{ mover: { httpsProxy } }, { mover: { httpsProxy: '' } }];
+
+    const lines = [
+      changedValues({}, values),
+      changedValues(values, none),
+      changedValues(values, { mover: null }),
+    ];
+
+    expect(lines.join()).not.toContain('hunter2');
+    expect(lines[0]).toEqual([expect.stringContaining('…@proxy:3128')]);
+  },
+);

@@ -97,9 +97,13 @@ export const changedValues = (before: unknown, after: Fields): readonly string[]
     return `${key}=${shown(key, value)}${old === undefined ? '' : ` (was ${shown(key, old)})`}`;
   });
 
-/** Lists, such as extraEnv and notify, can hold credentials. */
-const shown = (key: string, value: unknown): string =>
-  Array.isArray(value) && key !== 'administrators' ? '[…]' : JSON.stringify(value);
+/** Lists, such as extraEnv and notify, can hold credentials. So can a URL, which for a proxy needs no scheme. */
+function shown(key: string, value: unknown): string {
+  if (Array.isArray(value) && key !== 'administrators') return '[…]';
+  if (isFields(value)) return '{…}';
+  const login = /proxy/i.test(key) ? /^("(?:\w+:\/\/)?).*@/ : /(:\/\/)[^/]*@/g;
+  return JSON.stringify(value).replace(login, '$1…@');
+}
 
 /**
  * Reads a values file as Helm does.
@@ -111,7 +115,9 @@ export function parseValuesFile(file: string, text: string): Fields {
     if (documents.every(isFields)) return mergeValues(...documents);
   } catch (error) {
     throw error instanceof YAMLException
-      ? new InstallError(`--values ${file} is not valid YAML: ${error.message}`)
+      ? new InstallError(
+          `--values ${file} is not valid YAML${error.mark ? ` (line ${error.mark.line + 1})` : ''}: ${error.reason}`,
+        )
       : error;
   }
   throw new InstallError(`--values ${file} is not a map of chart values: write KEY: VALUE`);
