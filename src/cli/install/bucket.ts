@@ -1,4 +1,5 @@
 /** Chooses the bucket and its credentials, checks them before anything is installed, and opens the store. */
+
 import { isDeepStrictEqual } from 'node:util';
 import { at, type Fields, fieldsAt, pick } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
@@ -9,6 +10,7 @@ import { RECORDS } from '../../replication/points/records.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { secretReader } from '../../system/kube/requests.ts';
 import { orError } from '../../system/runtime/deadline.ts';
+import { emptyIfOversized } from '../../system/store/limits.ts';
 import { type Store, StoreError } from '../../system/store/store.ts';
 import type { CliContext } from '../context.ts';
 import { parseStore } from '../recover/store-options.ts';
@@ -155,7 +157,10 @@ async function tryStore(
     }
     return newest === undefined
       ? undefined
-      : { name: nameOfKey(newest), file: (await store.get(newest, signal)) ?? new Uint8Array() };
+      : {
+          name: nameOfKey(newest),
+          file: (await emptyIfOversized(store.get(newest, signal))) ?? new Uint8Array(),
+        };
   } catch (error) {
     if (!(error instanceof StoreError)) throw error;
     const hint =

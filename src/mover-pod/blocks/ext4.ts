@@ -110,11 +110,13 @@ const TYPE = { descriptor: 1, commit: 2, superblock: 4 } as const;
 const FEATURE = { revoke: 0x1, wide: 0x2, checksums: 0x10 } as const;
 const TAG = { escaped: 0x1, sameUuid: 0x2, last: 0x8 } as const;
 const EXTENT_MAGIC = 0xf3_0a;
+/** The versions that one transaction has are held in memory. */
+const MAX_UNCOMMITTED = 2 ** 15;
 
-/** @returns zeros for a block beyond the device */
+/** @returns zeros for a block outside the device */
 async function readBlock(device: Device, start: number): Promise<Buffer> {
   const block = Buffer.alloc(BLOCK);
-  if (start * BLOCK < device.bytes)
+  if (start >= 0 && start * BLOCK < device.bytes)
     for await (const { data } of device.read([{ start, end: start + 1 }])) data.copy(block);
   return block;
 }
@@ -122,7 +124,7 @@ async function readBlock(device: Device, start: number): Promise<Buffer> {
 /**
  * Visits every committed version of the wanted blocks, even one that is revoked or has a wrong checksum.
  * @param root the extent tree in the journal's inode
- * @returns false if the journal has a format that is not understood
+ * @returns false if the journal has a format that is not understood, or is too large
  */
 async function visitJournal(
   device: Device,
@@ -140,6 +142,7 @@ async function visitJournal(
       const [block, tag] = [extent.data.subarray(at, at + BLOCK), tags.shift()];
       if (tag !== undefined) {
         if (isWanted(tag.block)) uncommitted.push(versionOf(tag, block));
+        if (uncommitted.length > MAX_UNCOMMITTED) return false;
       } else if (block.readUInt32BE(0) !== MAGIC || block.readUInt32BE(8) !== sequence) return true;
       else if (block.readUInt32BE(4) === TYPE.descriptor) tags = tagsIn(block, log.features);
       else if (block.readUInt32BE(4) === TYPE.commit) {
@@ -164,7 +167,10 @@ async function openLog(device: Device, root: Buffer) {
     field(0) === MAGIC &&
     field(4) === TYPE.superblock &&
     (features & ~(FEATURE.revoke | FEATURE.wide | FEATURE.checksums)) === 0 &&
-    blockCount(within(onDevice(0, length), { start: 0, end: device.bytes / BLOCK })) === length;
+    Math.max(first, start) < length &&
+    length * BLOCK <= device.bytes &&
+    blockCount(onDevice(0, length)) === length &&
+    onDevice(0, length).every(({ end }) => end * BLOCK <= device.bytes);
   const ranges = start === 0 ? [] : [...onDevice(start, length), ...onDevice(first, start)];
   return isUnderstood ? { ranges, sequence, features } : undefined;
 }

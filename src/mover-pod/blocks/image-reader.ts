@@ -1,5 +1,5 @@
 /** Downloads the files of a stored block image into the scratch directory. All methods throw MoverError. */
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { numberAt, parseJson } from '../../api/fields.ts';
 import {
@@ -20,6 +20,9 @@ export interface LayerIndex {
   number(entry: number): number;
   hash(entry: number): bigint;
 }
+
+/** Of the manifest and the indexes, which are read whole. The manifest of a full 16 TiB device has less than half. */
+const MAX_FILE_BYTES = 128 * 2 ** 20;
 
 export const damaged = (file: string): MoverError =>
   new MoverError(failure('RepositoryDamaged', `${file} of the block image is missing or invalid`));
@@ -93,7 +96,8 @@ export class ImageReader {
   }
 
   #read(file: string): Buffer {
-    if (!existsSync(this.pathOf(file))) throw damaged(file);
+    if ((statSync(this.pathOf(file), { throwIfNoEntry: false })?.size ?? Infinity) > MAX_FILE_BYTES)
+      throw damaged(file);
     return readFileSync(this.pathOf(file));
   }
 }

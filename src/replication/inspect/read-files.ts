@@ -27,6 +27,11 @@ type TreeNode = z.infer<typeof treeNode>;
 
 /** In `{"nodes":[{`. */
 const NODE_DEPTH = 3;
+/** An extended attribute has at most 64 KiB. */
+const MAX_NODE_LENGTH = 2 ** 20;
+
+const unknownEntry = (): InspectError =>
+  new InspectError('restic listed an entry in an unknown format: restore the PVC with --copy-to');
 
 /**
  * A folder is one JSON value of any size, so only one entry is held at a time, without its list of blobs.
@@ -36,6 +41,7 @@ export async function* parseTree(json: AsyncIterable<Uint8Array>): AsyncIterable
   const decoder = new TextDecoder();
   let [depth, node, unfinished] = [0, '', ''];
   for await (const chunk of json) {
+    if (node.length + unfinished.length > MAX_NODE_LENGTH) throw unknownEntry();
     const text = unfinished + decoder.decode(chunk, { stream: true });
     unfinished = '';
     for (const { 0: token, index } of text.matchAll(/"[^"\\]*(?:\\.[^"\\]*)*"|[^"[\]{}]+|./gs)) {
@@ -49,8 +55,7 @@ export async function* parseTree(json: AsyncIterable<Uint8Array>): AsyncIterable
       if (before === NODE_DEPTH || depth === NODE_DEPTH) node += token;
       if (before !== NODE_DEPTH || depth >= NODE_DEPTH) continue;
       const { data } = treeNode.safeParse(parseJson(node));
-      if (data === undefined)
-        throw new InspectError('restic listed an entry in an unknown format: restore the PVC with --copy-to');
+      if (data === undefined) throw unknownEntry();
       node = '';
       yield data;
     }

@@ -23,6 +23,8 @@ export interface ArchivedObject {
 /** Velero's extractor gives parent directories the mode of their files: without x they could not be entered. */
 const MODE = 0o755;
 const TIME = new Date(0);
+/** etcd allows 1.5 MiB by default, and JSON can take six characters for a byte. */
+const MAX_OBJECT_BYTES = 64 * 2 ** 20;
 
 /** Returns the whole archive in memory. */
 export const writeArchive = (objects: readonly ArchivedObject[]): Promise<Uint8Array> =>
@@ -116,6 +118,10 @@ export async function eachObject(
         entry.resume();
         continue;
       }
+      if ((entry.header.size ?? 0) > MAX_OBJECT_BYTES)
+        rethrow(
+          new PointDamagedError(`${name} in the archive is larger than ${MAX_OBJECT_BYTES / 2 ** 20} MiB`),
+        );
       const json = await text(entry);
       try {
         visit(parseObject(name, json));

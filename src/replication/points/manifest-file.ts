@@ -17,6 +17,7 @@ import { upgradeManifest } from '../../domain/objects/point-format/upgrade.ts';
 import { orError } from '../../system/runtime/deadline.ts';
 import { envelopeOf, isSignedBy, signedEnvelope } from '../../system/signing/envelope.ts';
 import { DecryptionError, decrypt, encrypt } from '../../system/store/age.ts';
+import { OversizedFileError } from '../../system/store/limits.ts';
 import { type Store, StoreError } from '../../system/store/store.ts';
 import type { PublishedPoint } from '../engine.ts';
 import { sha256 } from '../objects/digest.ts';
@@ -71,7 +72,8 @@ export async function readManifest(
   name: string,
   signal: AbortSignal,
 ): Promise<ManifestFile | undefined> {
-  const file = await store.get(manifestKey(name), signal);
+  const file = await orError(store.get(manifestKey(name), signal), OversizedFileError);
+  if (file instanceof OversizedFileError) return { kind: 'damaged', problem: file.message };
   return file && parseManifestFile(name, file, await store.keyring?.(signal));
 }
 

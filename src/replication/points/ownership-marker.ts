@@ -3,9 +3,11 @@
  * An ownership marker (stored under `claims/`) is written before any other file of a point, and only the owner may
  * remove the point. The owner also records here when it has verified or confirmed the point.
  */
+
 import type { z } from 'zod';
 import { type Instant, toRfc3339 } from '../../domain/base/time.ts';
 import { orError } from '../../system/runtime/deadline.ts';
+import { emptyIfOversized } from '../../system/store/limits.ts';
 import { type Store, StoreError } from '../../system/store/store.ts';
 import { isSameName, type ScenarioIdentity } from '../scenario.ts';
 import { confirmationKey, manifestKey, ownershipMarkerKey } from './layout.ts';
@@ -61,7 +63,7 @@ export async function confirmOwnership(
   body: Uint8Array,
   signal: AbortSignal,
 ): Promise<void> {
-  const found = await store.get(ownershipMarkerKey(name), signal);
+  const found = await emptyIfOversized(store.get(ownershipMarkerKey(name), signal));
   if (found === undefined || Buffer.compare(found, body) !== 0) throw nameTakenError(store, name);
 }
 
@@ -100,8 +102,8 @@ export async function mayRemove(
   owner: Owner,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const body =
-    (await store.get(manifestKey(name), signal)) ?? (await store.get(ownershipMarkerKey(name), signal));
+  const read = (key: string) => emptyIfOversized(store.get(key, signal));
+  const body = (await read(manifestKey(name))) ?? (await read(ownershipMarkerKey(name)));
   const writer = body && ownership.safeParse(parseJson(body)).data;
   return body === undefined || (writer !== undefined && isOwn(writer, owner));
 }

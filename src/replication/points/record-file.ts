@@ -1,10 +1,12 @@
 /** Reads, writes and lists the JSON records that records.ts declares. Store access throws StoreError or KubeError. */
+
 import { createPrivateKey, createPublicKey, hkdfSync } from 'node:crypto';
 import { parseJson as parseJsonText } from '../../api/fields.ts';
 import type { Keyring, RecoveryKey } from '../../domain/objects/point-format/recovery-key.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';
 import { envelopeOf, isSignedBy, signedEnvelope } from '../../system/signing/envelope.ts';
 import type { SigningKey } from '../../system/signing/keys.ts';
+import { emptyIfOversized } from '../../system/store/limits.ts';
 import { isSegment, type Store } from '../../system/store/store.ts';
 import type { ScenarioName } from '../scenario.ts';
 import { recordPrefix } from './layout.ts';
@@ -26,7 +28,8 @@ export function signingKeyOf({ secret, id }: RecoveryKey): SigningKey {
 export const jsonFile = (value: object): Uint8Array => Buffer.from(`${JSON.stringify(value)}\n`);
 
 /** @returns undefined for invalid JSON; the caller reports the error with its own context */
-export const parseJson = (body: Uint8Array): unknown => parseJsonText(Buffer.from(body).toString('utf8'));
+export const parseJson = (body: Uint8Array): unknown =>
+  parseJsonText(Buffer.from(body.buffer, body.byteOffset, body.length).toString('utf8'));
 
 export type RecordFile<Value> =
   | { readonly state: 'valid'; readonly value: Value; readonly hasEarlierKey: boolean }
@@ -61,7 +64,7 @@ const keyringFor = async (store: Store, { signature }: JsonRecord<unknown>, sign
   typeof signature === 'string' ? undefined : store.keyring?.(signal);
 
 async function readFile<Value>(store: Store, kind: JsonRecord<Value>, key: string, signal: AbortSignal) {
-  const file = await store.get(key, signal);
+  const file = await emptyIfOversized(store.get(key, signal));
   return file && parseRecord(kind, file, await keyringFor(store, kind, signal));
 }
 

@@ -5,6 +5,7 @@ import type { RepositoryHealth } from '../../domain/data/mover/repository-health
 import { snapshotId } from '../../domain/objects/point-format/copy-records.ts';
 import type { ResticCopy } from '../../domain/objects/point-format/point.ts';
 import { orError } from '../../system/runtime/deadline.ts';
+import { emptyIfOversized } from '../../system/store/limits.ts';
 import { type ReadAge, recently } from '../../system/store/recent-reads.ts';
 import { type Store, StoreError, type Version } from '../../system/store/store.ts';
 import { sha256 } from '../objects/digest.ts';
@@ -43,7 +44,8 @@ export async function missingSnapshot(
   signal: AbortSignal,
 ): Promise<string | undefined> {
   for (const id of snapshotsOf(copy))
-    if ((await store.get(snapshotKey(copy.repository, id), signal)) === undefined) return id;
+    if ((await emptyIfOversized(store.get(snapshotKey(copy.repository, id), signal))) === undefined)
+      return id;
   return undefined;
 }
 
@@ -62,7 +64,7 @@ export async function readIntact(
   key: string,
   signal: AbortSignal,
 ): Promise<Uint8Array | undefined> {
-  const body = await store.get(key, signal);
+  const body = await emptyIfOversized(store.get(key, signal));
   return body !== undefined && matchesName(key, body) ? body : undefined;
 }
 

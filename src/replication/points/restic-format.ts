@@ -43,8 +43,21 @@ export type OpenRepository = (
 ) => RepositoryReader | 'other-password' | 'damaged';
 
 const base64 = z.base64().transform((text) => Buffer.from(text, 'base64'));
-const keySchema = z.object({ N: z.int(), r: z.int(), p: z.int().max(1024), salt: base64, data: base64 });
-const masterSchema = z.object({ encrypt: base64, mac: z.object({ k: base64, r: base64 }) });
+/**
+ * Anyone who can write to the bucket can add key files. restic chooses N up to 2^15, r = 8, and the p that takes half
+ * a second, which is about 12 on a fast machine. It tries 20 files.
+ */
+export const KEY_LIMITS = { work: 2 ** 15 * 8 * 32, costlyFiles: 20 } as const;
+const MAX_MEMORY = 2 ** 27;
+/** A folder with a million files has about 350 MB, and a string ends at 512 MiB. */
+const MAX_UNPACKED = { document: 128 * 2 ** 20, tree: 500 * 2 ** 20 } as const;
+
+const upTo = (most: number) => z.int().min(1).max(most);
+const keySchema = z
+  .object({ N: upTo(2 ** 16), r: upTo(8), p: upTo(1024), salt: base64, data: base64 })
+  .refine(({ N, r, p }) => N * r * p <= KEY_LIMITS.work);
+const keyOf = (bytes: number) => base64.refine(({ length }) => length === bytes);
+const masterSchema = z.object({ encrypt: keyOf(32), mac: z.object({ k: keyOf(16), r: keyOf(16) }) });
 const indexSchema = z.object({
   packs: z.array(z.object({ id: z.string(), blobs: z.array(blob) })).nullable(),
 });
@@ -65,7 +78,7 @@ export const openRepository: OpenRepository = (keyFile, password) => {
   const document = (body: Uint8Array): unknown => {
     const plain = decrypt(body, key);
     // Uncompressed documents start with a bracket.
-    return jsonOf(plain?.[0] === 2 ? zstdDecompressSync(plain.subarray(1)) : plain);
+    return jsonOf(plain?.[0] === 2 ? unpack(plain.subarray(1), 'document') : plain);
   };
   return {
     id: sha256(key),
@@ -81,7 +94,7 @@ export const openRepository: OpenRepository = (keyFile, password) => {
     tree: (pack, { offset, length, uncompressed_length }) => {
       const plain = decrypt(pack.subarray(offset, offset + length), key);
       const { data } = treeSchema.safeParse(
-        jsonOf(plain && uncompressed_length ? zstdDecompressSync(plain) : plain),
+        jsonOf(plain && uncompressed_length ? unpack(plain, 'tree') : plain),
       );
       const nodes = data?.nodes ?? [];
       return (
@@ -96,10 +109,19 @@ export const openRepository: OpenRepository = (keyFile, password) => {
 
 const jsonOf = (plain: Uint8Array | undefined): unknown => plain && parseJson(plain);
 
-/** @returns undefined if the parameters are invalid, or need far more memory than restic ever chooses */
+function unpack(packed: Uint8Array, kind: keyof typeof MAX_UNPACKED): Buffer | undefined {
+  try {
+    return zstdDecompressSync(packed, { maxOutputLength: MAX_UNPACKED[kind] });
+  } catch {
+    // It is invalid or too large, and so counts as damaged.
+    return undefined;
+  }
+}
+
+/** @returns undefined if the parameters are invalid */
 function deriveKey({ N, r, p, salt }: z.infer<typeof keySchema>, password: string): Buffer | undefined {
   try {
-    return scryptSync(password, salt, 64, { N, r, p, maxmem: 2 ** 29 });
+    return scryptSync(password, salt, 64, { N, r, p, maxmem: MAX_MEMORY });
   } catch (error) {
     if (error instanceof RangeError) return undefined;
     throw error;
@@ -112,6 +134,9 @@ const CHEAP = { N: 16, r: 1, p: 1 } as const;
 export const isCheapKey = (keyFile: Uint8Array): boolean =>
   Object.entries(CHEAP).every(([name, value]) => numberAt(parseJson(keyFile), name) === value);
 
+export const isCostlyKey = (keyFile: Uint8Array): boolean =>
+  !isCheapKey(keyFile) && keySchema.safeParse(parseJson(keyFile)).success;
+
 /** @returns another key file with the same master key and password, or undefined if the password does not open this one */
 export type CheapKeyFor = (keyFile: Uint8Array, password: string) => Promise<Uint8Array | undefined>;
 
@@ -121,7 +146,7 @@ export const cheapKeyFor: CheapKeyFor = async (keyFile, password) => {
   const { N, r, p } = file;
   // This takes half a second, so it runs outside the event loop.
   const userKey = await new Promise<Buffer>((resolve, reject) =>
-    scrypt(password, file.salt, 64, { N, r, p, maxmem: 2 ** 27 }, (error, key) =>
+    scrypt(password, file.salt, 64, { N, r, p, maxmem: MAX_MEMORY }, (error, key) =>
       error ? reject(error) : resolve(key),
     ),
   ).catch((error: unknown) => (error instanceof RangeError ? undefined : Promise.reject(error)));

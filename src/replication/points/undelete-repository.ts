@@ -2,12 +2,21 @@
  * Finds the versions of a restic repository's files that some snapshots need, by following each snapshot through its
  * folders and the index to its packs.
  */
+
 import { REPOSITORIES } from '../../domain/data/mover/repository.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';
+import { emptyIfOversized } from '../../system/store/limits.ts';
 import type { Version, Versions } from '../../system/store/store.ts';
 import { CONCURRENT_REQUESTS } from './object-lock.ts';
 import { matchesName } from './repositories.ts';
-import type { Blob, OpenRepository, References, RepositoryReader } from './restic-format.ts';
+import {
+  type Blob,
+  isCostlyKey,
+  KEY_LIMITS,
+  type OpenRepository,
+  type References,
+  type RepositoryReader,
+} from './restic-format.ts';
 
 /** A pack is held in memory, and can have 128 MiB. */
 export const CONCURRENT_PACKS = 4;
@@ -39,9 +48,18 @@ export async function planRepository(
   const folder = `${REPOSITORIES}${repository}/`;
   const intact = <Value>(key: string, parse: (body: Uint8Array) => Value | undefined) =>
     history.find(key, (body) => (matchesName(key, body) ? parse(body) : undefined));
-  const keyFiles = (
-    await inParallel(history.keys(`${folder}keys/`), 1, (key) => intact(key, (body) => open(body, password)))
-  ).flatMap((found) => found ?? []);
+  // Cheap keys are always opened. Of the others the oldest come first, because forged ones were added later.
+  let costly = 0;
+  const openWithinLimit = (body: Uint8Array): ReturnType<OpenRepository> => {
+    if (!isCostlyKey(body)) return open(body, password);
+    costly += 1;
+    return costly > KEY_LIMITS.costlyFiles ? 'damaged' : open(body, password);
+  };
+  const writtenAt = (key: string): number => history.newest(key)?.at ?? 0;
+  const keys = history.keys(`${folder}keys/`).toSorted((a, b) => writtenAt(a) - writtenAt(b));
+  const keyFiles = (await inParallel(keys, 1, (key) => intact(key, openWithinLimit))).flatMap(
+    (found) => found ?? [],
+  );
   const readers = keyFiles.flatMap(({ value }) => (typeof value === 'string' ? [] : value));
   const first = await intact(`${folder}snapshots/${snapshots[0]}`, (body) =>
     readers.find((one) => one.isAuthentic(body)),
@@ -209,7 +227,7 @@ export class FileHistory {
       files.toSorted((a, b) => Number(b.isLatest) - Number(a.isLatest)),
       ({ key }) => key,
     );
-    this.read = (version) => versions.get(version, signal);
+    this.read = (version) => emptyIfOversized(versions.get(version, signal));
   }
 
   keys(prefix = ''): readonly string[] {

@@ -22,6 +22,7 @@ import type { PointManifest, PointVolume } from '../../domain/objects/point-form
 import type { Keyring } from '../../domain/objects/point-format/recovery-key.ts';
 import { orError } from '../../system/runtime/deadline.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';
+import { emptyIfOversized } from '../../system/store/limits.ts';
 import type { Store, Version, Versions } from '../../system/store/store.ts';
 import { PointDamagedError, type PublishedPoint } from '../engine.ts';
 import type { PointSummary } from '../kept-points.ts';
@@ -358,7 +359,7 @@ export async function checkRollback(
   for (const volume of manifest.volumes ?? []) {
     const packs = plans.get(volume.restic?.repository ?? '')?.packs ?? [];
     const damaged = await inParallel(packs, CONCURRENT_PACKS, async ({ key }) =>
-      matchesName(key, (await store.get(key, signal)) ?? new Uint8Array())
+      matchesName(key, (await emptyIfOversized(store.get(key, signal))) ?? new Uint8Array())
         ? []
         : [`${key} has no intact version`],
     );

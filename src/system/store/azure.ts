@@ -1,6 +1,5 @@
 /** A store in an Azure Blob Storage container. The SDK is loaded on first use. */
 import { Readable } from 'node:stream';
-import { buffer } from 'node:stream/consumers';
 import { numberAt, textAt } from '../../api/fields.ts';
 import type { AzureStoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
 import { blobEndpoint, bucketUrl } from '../../domain/objects/point-format/store-url.ts';
@@ -51,10 +50,9 @@ async function connect(spec: AzureStoreSpec, { accountKey }: AzureCredentials): 
     putStream: (name, body, abortSignal) =>
       blob(name).uploadStream(body, BLOCK_BYTES, CONCURRENT_BLOCKS, { abortSignal }),
     get: async (name, range, abortSignal) => {
-      const { readableStreamBody: body } = await blob(name).download(range?.offset, range?.length, {
-        abortSignal,
-      });
-      return buffer(body ?? Readable.from([]));
+      const response = await blob(name).download(range?.offset, range?.length, { abortSignal });
+      const body = response.readableStreamBody;
+      return { body: body instanceof Readable ? body : Readable.from([]), bytes: response.contentLength };
     },
     copy: async (from, to, abortSignal) => {
       const copying = await blob(to).beginCopyFromURL(blob(from).url, { abortSignal, intervalInMs: 200 });

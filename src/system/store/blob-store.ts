@@ -6,6 +6,7 @@ import { Readable } from 'node:stream';
 import { textAt } from '../../api/fields.ts';
 import { minutes } from '../../domain/base/time.ts';
 import { orAborted, withinDeadline } from '../runtime/deadline.ts';
+import { type Download, readDownload } from './limits.ts';
 import { limitedChunks, type RateLimiter } from './rate-limit.ts';
 import { retrying } from './retry.ts';
 import type { S3Deps } from './s3.ts';
@@ -25,7 +26,7 @@ export interface BlobClient {
   /** @param isNew fail if the object exists */
   put(name: string, body: Uint8Array, isNew: boolean, signal: AbortSignal): Promise<unknown>;
   putStream(name: string, body: Readable, signal: AbortSignal): Promise<unknown>;
-  get(name: string, range: ByteRange | undefined, signal: AbortSignal): Promise<Uint8Array>;
+  get(name: string, range: ByteRange | undefined, signal: AbortSignal): Promise<Download>;
   copy(from: string, to: string, signal: AbortSignal): Promise<unknown>;
   /** Returns one page. */
   list(
@@ -85,7 +86,7 @@ export function blobStore<Credentials extends object>(
   const download = async (key: string, range: ByteRange | undefined, signal: AbortSignal) => {
     const name = nameOf(key);
     return request<Uint8Array | undefined>(
-      (client, bounded) => client.get(name, range, bounded),
+      async (client, bounded) => readDownload(key, await client.get(name, range, bounded)),
       signal,
       (error) =>
         statusOf(error) === 416

@@ -3,12 +3,14 @@
  * same file system, are flushed to disk, and are then renamed into place. Files that a crash leaves in staging have
  * no key, so they are never listed, and a later write deletes them.
  */
+
 import type { Stats } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { type Millis, minutes } from '../../domain/base/time.ts';
 import type { Random } from '../runtime/backoff.ts';
 import type { FileSlots } from './file-slots.ts';
 import { type Files, filesOf, type OpenFile } from './files.ts';
+import { limitOf, OversizedFileError } from './limits.ts';
 import { limitedChunks, type RateLimiter } from './rate-limit.ts';
 import { checkKey, checkPrefix, isSegment, type Store, StoreError, type StoreErrorCode } from './store.ts';
 
@@ -112,7 +114,13 @@ export function filesystemStore(path: string, random: Random, slots: FileSlots):
     putStream: put,
     create: (key, body, signal) => store(key, filledWith([body], signal), publishIfAbsent, signal),
     copy: async (from, to, signal) => store(to, copiedFrom(pathOf(from)), publishByRename, signal),
-    get: (key, signal) => guarded(signal, (files) => read(files, pathOf(key), (file) => file.read())),
+    get: (key, signal) =>
+      guarded(signal, (files) =>
+        read(files, pathOf(key), async (file) => {
+          if ((await file.stat()).size > limitOf(key)) throw new OversizedFileError(key);
+          return file.read();
+        }),
+      ),
     getRange: (key, range, signal) =>
       guarded(signal, (files) => read(files, pathOf(key), (file) => file.readRange(range))),
     list: async (prefix, signal) => {

@@ -61,10 +61,8 @@ async function connect(
     putStream: (file, body, signal) =>
       pipeline(body, bucket.file(file).createWriteStream({ chunkSize: CHUNK_BYTES }), { signal }),
     get: async (file, range) => {
-      const [body] = await bucket
-        .file(file)
-        .download(range && { start: range.offset, end: range.offset + range.length - 1 });
-      return body;
+      const part = range && { start: range.offset, end: range.offset + range.length - 1 };
+      return { body: bucket.file(file).createReadStream(part), bytes: undefined };
     },
     copy: (from, to) => bucket.file(from).copy(to),
     list: async (prefix, token) => {

@@ -4,7 +4,8 @@
  */
 
 import { Agent as HttpAgent } from 'node:http';
-import type { S3, S3ClientConfig, _Object as S3Object } from '@aws-sdk/client-s3';
+import { Readable } from 'node:stream';
+import type { GetObjectCommandOutput, S3, S3ClientConfig, _Object as S3Object } from '@aws-sdk/client-s3';
 import { fieldsAt, textAt } from '../../api/fields.ts';
 import type { S3StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
 import type { ProxyFor } from '../../domain/base/proxy.ts';
@@ -12,6 +13,7 @@ import { type Clock, type Instant, instant, seconds } from '../../domain/base/ti
 import { proxiedHttpsAgent } from '../kube/client/tunnel.ts';
 import type { Random } from '../runtime/backoff.ts';
 import { contentMd5 } from './content-md5.ts';
+import { readDownload } from './limits.ts';
 import { signRateLimitedBody } from './rate-limit.ts';
 import { retrying } from './retry.ts';
 import {
@@ -147,6 +149,9 @@ export interface S3Deps {
 /** The status for a range that starts at or after the end of the object. */
 const RANGE_NOT_SATISFIABLE = 416;
 
+const bodyOf = (key: string, { Body, ContentLength }: GetObjectCommandOutput): Promise<Uint8Array> =>
+  readDownload(key, { body: Body instanceof Readable ? Body : Readable.from([]), bytes: ContentLength });
+
 /** Opens a store in the bucket that `spec` names, which must exist. */
 export function s3Store(spec: S3StoreSpec, deps: S3Deps): Store {
   const access = s3Access(spec, deps.secrets, deps.clock, deps.proxyFor);
@@ -159,9 +164,7 @@ export function s3Store(spec: S3StoreSpec, deps: S3Deps): Store {
   const download = async (key: string, range: { readonly Range?: string }, signal: AbortSignal) => {
     const object = { ...objectOf(key), ...range };
     return unlessMissing(
-      requestWith(signal)(async (s3, options) =>
-        (await s3.getObject(object, options)).Body?.transformToByteArray(),
-      ),
+      requestWith(signal)(async (s3, options) => bodyOf(key, await s3.getObject(object, options))),
     );
   };
   const getRange: Store['getRange'] = async (key, { offset, length }, signal) => {
@@ -320,10 +323,9 @@ function s3Versions(place: Bucket): Versions {
   return {
     list: (prefix, signal) => listVersions(place, prefix, signal),
     get: (version, signal) =>
-      requestWith(signal)(async (s3, options) => {
-        const { Body } = await s3.getObject(objectOf(version), options);
-        return (await Body?.transformToByteArray()) ?? new Uint8Array();
-      }),
+      requestWith(signal)(async (s3, options) =>
+        bodyOf(version.key, await s3.getObject(objectOf(version), options)),
+      ),
     restore: async ({ key, id }, signal) => {
       const CopySource = `${bucket}/${folder}${key}?versionId=${encodeURIComponent(id)}`;
       // Otherwise SeaweedFS rejects the request as a copy of the object onto itself.

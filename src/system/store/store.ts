@@ -43,7 +43,7 @@ export interface Store {
    * @returns false if `from` does not exist. @throws StoreError
    */
   copy(from: string, to: string, signal: AbortSignal): Promise<boolean>;
-  /** @returns undefined if the key does not exist. @throws StoreError */
+  /** @returns undefined if the key does not exist. @throws StoreError, also for a file that exceeds limits.ts */
   get(key: string, signal: AbortSignal): Promise<Uint8Array | undefined>;
   /**
    * Reads part of an object. The result is shorter than requested, or empty, if the object ends first.

@@ -14,12 +14,17 @@ export const ZONE_BLOCKS = 2 ** 22;
 export const LAYER_BLOCKS = 2 ** 16;
 export const MANIFEST_FILE = 'image.json';
 
-const layer = z.object({ id: z.int(), zone: z.int(), blocks: z.int() });
+const upTo = (most: number) => z.int().min(0).max(most);
+const layer = z.object({
+  id: upTo(2 ** 32 - 1),
+  zone: upTo(2 ** 32 / ZONE_BLOCKS),
+  blocks: upTo(LAYER_BLOCKS),
+});
 export type Layer = z.infer<typeof layer>;
 
 export const blockImage = z.object({
   format: z.literal(1),
-  bytes: z.int(),
+  bytes: upTo(MAX_DEVICE_BYTES),
   /** In the order of their IDs. */
   layers: z.array(layer),
   lastLayer: z.int(),

@@ -2,9 +2,11 @@
  * Parses the per-object results and the list of restored resources that Velero writes to the bucket as human-readable
  * text.
  */
+
 import { gunzipSync } from 'node:zlib';
 import { at, type Fields, fieldsAt, isFields, textsAt } from '../../../api/fields.ts';
 import { groupOf, type ObjectRef, refKey } from '../../../api/object.ts';
+import { emptyIfOversized } from '../../../system/store/limits.ts';
 import type { Store } from '../../../system/store/store.ts';
 import { extraKey } from '../../points/layout.ts';
 import { redact } from './velero-log.ts';
@@ -23,10 +25,14 @@ export interface Results {
   readonly warnings: readonly ResultMessage[];
 }
 
-/** Parses a gzipped JSON file. Returns undefined if it is invalid. */
+const MAX_UNPACKED_BYTES = 128 * 2 ** 20;
+
+/** Parses a gzipped JSON file. Returns undefined if it is invalid or too large. */
 export function unpackJson(packed: Uint8Array): unknown {
   try {
-    const value: unknown = JSON.parse(gunzipSync(packed).toString('utf8'));
+    const value: unknown = JSON.parse(
+      gunzipSync(packed, { maxOutputLength: MAX_UNPACKED_BYTES }).toString('utf8'),
+    );
     return value;
   } catch {
     return undefined;
@@ -135,6 +141,6 @@ export async function readPacked(
   key: string,
   signal: AbortSignal,
 ): Promise<unknown> {
-  const packed = await store.get(key, signal);
+  const packed = await emptyIfOversized(store.get(key, signal));
   return packed && unpackJson(packed);
 }

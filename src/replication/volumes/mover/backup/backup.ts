@@ -25,6 +25,7 @@ import type {
 import { contentIdOf } from '../../../../domain/data/mover/volume-evidence.ts';
 import { firstSnapshotTimeoutOf } from '../../../../domain/data/volumes/snapshots.ts';
 import type { ResticCopy } from '../../../../domain/objects/point-format/point.ts';
+import { emptyIfOversized } from '../../../../system/store/limits.ts';
 import { recently } from '../../../../system/store/recent-reads.ts';
 import type { OnlinePart } from '../../../databases/online-backup.ts';
 import type { CopyContext } from '../../methods/method.ts';
@@ -111,7 +112,7 @@ export function backUp(
     if (typeof placement === 'string') return placement;
     const node = isUnpinnedHostPath(volume) ? textAt(placement.scheduling, 'nodeName') : undefined;
     const marker = `${REPOSITORY_MARKERS}${repository}`;
-    if ((await recently(mover.store, 'marker').get(marker, signal)) === undefined)
+    if ((await emptyIfOversized(recently(mover.store, 'marker').get(marker, signal))) === undefined)
       await mover.store.put(marker, new Uint8Array(), signal);
     const plan = request.isBlockCopy ? await planBlocks(request, access, signal) : undefined;
     const [startedAt, since] = [mover.clock.now(), mover.clock.tick()];

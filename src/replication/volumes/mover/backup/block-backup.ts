@@ -16,6 +16,7 @@ import type { BlockBackupOperation, MoverResult } from '../../../../domain/data/
 import type { BlockCopy } from '../../../../domain/objects/point-format/copy-records.ts';
 import type { ResticCopy } from '../../../../domain/objects/point-format/point.ts';
 import { getOne, type KindName } from '../../../../system/kube/requests.ts';
+import { emptyIfOversized } from '../../../../system/store/limits.ts';
 import { readHealth } from '../../../points/repositories.ts';
 import { orRefusal } from '../../methods/method.ts';
 import type { MoverAccess, MoverDeps } from '../access.ts';
@@ -52,7 +53,9 @@ export async function planBlocks(
   const { volume, repository, clone } = request;
   const earlier = request.parent?.restic;
   const parent =
-    earlier && (await mover.store.get(snapshotKey(repository, earlier.snapshot), signal)) && earlier;
+    earlier &&
+    (await emptyIfOversized(mover.store.get(snapshotKey(repository, earlier.snapshot), signal))) &&
+    earlier;
   const type = fileSystemOf(volume);
   const fileSystem =
     type === undefined

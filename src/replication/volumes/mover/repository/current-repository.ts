@@ -9,6 +9,7 @@ import {
   rotatedRepository,
   withoutKeySuffix,
 } from '../../../../domain/data/mover/repository.ts';
+import { emptyIfOversized } from '../../../../system/store/limits.ts';
 import { recently } from '../../../../system/store/recent-reads.ts';
 import { knownVersions, readHealth } from '../../../points/repositories.ts';
 import { type MoverAccess, type MoverDeps, type RepositoryName, recoveryKeys } from '../access.ts';
@@ -29,7 +30,9 @@ export async function currentRepository(
   // Once the earlier keys are retired, only the store shows that there was a rotation.
   const isRotated =
     keyring.keys.length > 1 ||
-    (await recently(mover.store, 'marker').get(`${REPOSITORY_MARKERS}${rotated}`, signal)) !== undefined;
+    (await emptyIfOversized(
+      recently(mover.store, 'marker').get(`${REPOSITORY_MARKERS}${rotated}`, signal),
+    )) !== undefined;
   const first = isRotated ? rotated : repository;
   // Nothing shows why a deleted repository was replaced once its versions have expired, or it is back.
   let current = last !== undefined && isSameLine(first, last) ? last : first;
@@ -48,7 +51,10 @@ async function awaitsUndelete(
   signal: AbortSignal,
 ): Promise<boolean> {
   const config = `${REPOSITORIES}${repository}/config`;
-  if (store.versions === undefined || (await recently(store, 'step').get(config, signal)) !== undefined)
+  if (
+    store.versions === undefined ||
+    (await emptyIfOversized(recently(store, 'step').get(config, signal))) !== undefined
+  )
     return false;
   const versions = await (bucket?.s3?.objectLock === undefined
     ? knownVersions(store, config, signal)

@@ -11,6 +11,7 @@ import { afterSlice, firstRotation, WHOLE } from '../../../../domain/data/mover/
 import { type FailureReason, failure, type MoverFailure } from '../../../../domain/data/mover/task.ts';
 import type { ResticCopy } from '../../../../domain/objects/point-format/point.ts';
 import { DeadlineExceededError, withinDeadline } from '../../../../system/runtime/deadline.ts';
+import { emptyIfOversized } from '../../../../system/store/limits.ts';
 import { type Store, StoreError } from '../../../../system/store/store.ts';
 import { writeRecord } from '../../../points/record-file.ts';
 import { RECORDS } from '../../../points/records.ts';
@@ -47,7 +48,7 @@ export const repaired = (bytes: number, now: Instant): RepositoryHealth => ({
 async function lacksConfigOrKey(store: Store, repository: string, signal: AbortSignal): Promise<boolean> {
   const folder = `${REPOSITORIES}${repository}/`;
   const keys = await store.list(`${folder}keys/`, signal);
-  if (((await store.get(`${folder}config`, signal))?.byteLength ?? 0) === 0)
+  if (((await emptyIfOversized(store.get(`${folder}config`, signal)))?.byteLength ?? 0) === 0)
     return keys.length > 0 || (await snapshotsIn(store, repository, signal)).length > 0;
   return !(await Promise.all(keys.map((key) => isIntact(store, key, signal)))).includes(true);
 }

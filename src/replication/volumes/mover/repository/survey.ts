@@ -7,11 +7,12 @@ import { REPOSITORIES, snapshotKey } from '../../../../domain/data/mover/reposit
 import type { ResticCopy } from '../../../../domain/objects/point-format/point.ts';
 import { MAX_PARALLEL_REQUESTS } from '../../../../system/kube/requests.ts';
 import { inParallel } from '../../../../system/runtime/parallel.ts';
+import { emptyIfOversized } from '../../../../system/store/limits.ts';
 import { recently } from '../../../../system/store/recent-reads.ts';
 import { StoreError } from '../../../../system/store/store.ts';
 import { sha256 } from '../../../objects/digest.ts';
 import { readIntact } from '../../../points/repositories.ts';
-import { isCheapKey, packBytes, type RepositoryReader } from '../../../points/restic-format.ts';
+import { isCheapKey, KEY_LIMITS, packBytes, type RepositoryReader } from '../../../points/restic-format.ts';
 import type { Reader } from '../../waiting-movers.ts';
 import type { MoverAccess, MoverDeps } from '../access.ts';
 
@@ -89,9 +90,9 @@ async function openCheaply(
 ): Promise<RepositoryReader | undefined> {
   const { store, slots, format, log } = access.mover;
   const [folder, { password }] = [`${REPOSITORIES}${repository}/`, access.connection(repository)];
-  const [config, ...files] = await Promise.all([
-    recently(store, 'step').get(`${folder}config`, signal),
-    ...keys.map((key) => readIntact(store, key, signal)),
+  const [config, files] = await Promise.all([
+    emptyIfOversized(recently(store, 'step').get(`${folder}config`, signal)),
+    inParallel(keys, MAX_PARALLEL_REQUESTS, (key) => readIntact(store, key, signal)),
   ]);
   if (config === undefined || format === undefined) return undefined;
   const open = (file: Uint8Array | undefined): RepositoryReader | undefined => {
@@ -99,7 +100,7 @@ async function openCheaply(
     return typeof opened === 'object' && opened.isAuthentic(config) ? opened : undefined;
   };
   let [reader, added] = [files.map(open).find(Boolean), ''];
-  for (const file of files) {
+  for (const file of files.filter((one) => one && !isCheapKey(one)).slice(0, KEY_LIMITS.costlyFiles)) {
     if (reader !== undefined || file === undefined) continue;
     const cheap = await slots.run({ key: 'scrypt', limit: 1 }, signal, () =>
       format.cheapKeyFor(file, password),
