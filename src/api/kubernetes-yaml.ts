@@ -20,8 +20,12 @@ const intTag: typeof intCoreTag = {
   resolve: (text, ...rest) => (/^0o|:/.test(text) ? intCoreTag : intYaml11Tag).resolve(text, ...rest),
 };
 
-/** Ten levels of aliases turn a few lines into gigabytes, and an alias can contain itself. */
-const LIMITS = { addedLength: 2 ** 20, depth: 200 } as const;
+/**
+ * The parser needs about 200 bytes for each entry. Ten levels of aliases turn a few lines into gigabytes, and an alias
+ * can contain itself.
+ */
+const LIMITS = { entries: 1_000_000, addedLength: 2 ** 20, depth: 200 } as const;
+const ENTRY_START = /[\r\n,[{]|[-?]\s/g;
 const TOO_LARGE = 'its aliases contain themselves, or expand to too much: write those values out';
 
 /** @returns a function that counts the values and characters of what it is given, and throws once they are too many */
@@ -64,6 +68,8 @@ const binaryTextTag = defineScalarTag(binaryTag.tagName, {
  * @returns the documents. @throws YAMLException
  */
 export function parseYaml(text: string, budget = 2 ** 22): readonly unknown[] {
+  if (text.length > LIMITS.entries && !text.matchAll(ENTRY_START).drop(LIMITS.entries).next().done)
+    throw new YAMLException('it has more than a million lines and entries: split it');
   try {
     const schema = CORE_SCHEMA.withTags(boolYaml11Tag, intTag, mergingMapTag(sizeCounter(text)), binaryTextTag);
     const documents = loadAll(text, { schema, json: true });

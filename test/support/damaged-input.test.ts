@@ -182,6 +182,10 @@ test.each([
   expect(() => parseYaml(text)).toThrow(/aliases/);
 });
 
+test('YAML with millions of entries is refused before it is parsed', () => {
+  expect(() => parseYaml('- a\n'.repeat(2 ** 22))).toThrow(/million/);
+});
+
 test('text files are decoded whatever their bytes are', async () => {
   const bytes = fc.uint8Array({ maxLength: 64 });
   const marks = fc.constantFrom([], [0xff, 0xfe], [0xfe, 0xff], [0xef, 0xbb, 0xbf]);
