@@ -71,7 +71,12 @@ export function parseYaml(text: string, budget = 2 ** 22): readonly unknown[] {
   if (text.length > LIMITS.entries && !text.matchAll(ENTRY_START).drop(LIMITS.entries).next().done)
     throw new YAMLException('it has more than a million lines and entries: split it');
   try {
-    const schema = CORE_SCHEMA.withTags(boolYaml11Tag, intTag, mergingMapTag(sizeCounter(text)), binaryTextTag);
+    const schema = CORE_SCHEMA.withTags(
+      boolYaml11Tag,
+      intTag,
+      mergingMapTag(sizeCounter(text)),
+      binaryTextTag,
+    );
     const documents = loadAll(text, { schema, json: true });
     sizeCounter(text)(documents);
     return documents;
