@@ -120,6 +120,25 @@ describe('before an object is updated', () => {
     },
   );
 
+  test("a field that a controller wrote here stays, although it also got the source's fields", () => {
+    const copy = (...entries: readonly object[]): KubeObject => ({
+      ...web(),
+      metadata: { ...web(...entries).metadata, creationTimestamp: '2025-06-01T00:00:00Z' },
+    });
+    const [here, there] = ['token', 'paused'].map((name) => entry('an-operator', 'Update', spec(name)));
+    const transferred = transferredManagedFields(copy({ ...here }, created), web({ ...there })) ?? [];
+
+    expect(reclaimedManagedFields(copy(...transferred), web())).toBeUndefined();
+  });
+
+  test('a controller keeps the fields that it also has in the point, even if 0.5.0 has backdated its entry', () => {
+    const bound = entry('kube-controller-manager', 'Update', spec('volumeName'));
+    const { metadata, ...copy } = web(bound, ours);
+    const live = { ...copy, metadata: { ...metadata, creationTimestamp: '2026-06-01T00:00:00Z' } };
+
+    expect(reclaimedManagedFields(live, compactObject(web(bound)))).toBeUndefined();
+  });
+
   test('fields written by controllers in the cluster stay with them', () => {
     const note = (name: string) =>
       entry('kube-controller-manager', 'Update', {

@@ -91,13 +91,16 @@ export function reclaimedManagedFields(
   const ours = entries.filter(isOurs);
   const [first] = ours;
   if (first === undefined) return undefined;
-  const desiredFields = desired === undefined ? new Map<string, Fields>() : userFields(desired);
+  const desiredFields = desired === undefined ? new Map<string, Fields>() : fieldsByEntry(desired);
   const others = entries
     .filter((entry) => !isOurs(entry))
     .map((entry) => {
-      // The fields of a manager that the point lacks are gone from the source, unless it has written them here.
-      const unlisted = desired !== undefined && isTransferred(entry, live) ? {} : entry.fieldsV1;
-      return { entry, gone: subtractFields(entry.fieldsV1, desiredFields.get(idOf(entry)) ?? unlisted) };
+      const listed = desiredFields.get(idOf(entry));
+      // What a controller or an unlisted manager has written here is not part of the desired state.
+      const followsSource =
+        desired !== undefined &&
+        (isTransferred(entry, live) || (listed !== undefined && isUserManager(entry.manager)));
+      return { entry, gone: followsSource ? subtractFields(entry.fieldsV1, listed ?? {}) : {} };
     });
   const isApplied = ours.every(({ operation }) => operation === 'Apply');
   if (isApplied && others.every(({ gone }) => isEmpty(gone))) return undefined;
@@ -123,11 +126,10 @@ function datedBefore(entry: ManagedFieldsEntry, live: KubeObject): ManagedFields
   return { ...entry, time: toRfc3339(instant(created - seconds(1))) };
 }
 
-/** Returns the user-managed fields by entry. Fields that controllers write are not part of the desired state. */
-const userFields = (desired: KubeObject): ReadonlyMap<string, Fields> =>
+const fieldsByEntry = (desired: KubeObject): ReadonlyMap<string, Fields> =>
   new Map(
     managedFieldsEntries(desired)
-      .filter((entry) => isUserManager(entry.manager) && entry['subresource'] === undefined)
+      .filter((entry) => entry['subresource'] === undefined)
       .map((entry) => [idOf(entry), entry.fieldsV1]),
   );
 
@@ -141,12 +143,13 @@ const union = (entries: readonly ManagedFieldsEntry[]): Fields =>
 const idOf = ({ manager, operation, apiVersion, subresource }: ManagedFieldsEntry): string =>
   JSON.stringify([manager, operation, apiVersion, subresource]);
 
+/** A joined entry keeps the time of the first, so fields that were written in this cluster never count as transferred. */
 function merged(entries: readonly ManagedFieldsEntry[]): readonly ManagedFieldsEntry[] {
   const byId = new Map<string, ManagedFieldsEntry>();
   for (const entry of entries) {
     const before = byId.get(idOf(entry));
     const fieldsV1 = unionFields(before?.fieldsV1 ?? {}, entry.fieldsV1);
-    byId.set(idOf(entry), { ...entry, fieldsV1 });
+    byId.set(idOf(entry), { ...(before ?? entry), fieldsV1 });
   }
   return [...byId.values()];
 }
