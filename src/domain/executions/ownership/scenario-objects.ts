@@ -2,7 +2,7 @@
  * The one definition of a scenario's objects: those in its namespaces, and the cluster-scoped ones that
  * `resources.include` selects. Other objects of a recovery point are dependencies, which it shares with others. Pure.
  */
-import { textAt } from '../../../api/fields.ts';
+import { arrayAt, textAt } from '../../../api/fields.ts';
 import { type KubeObject, type ObjectRef, parseRefKey, refOf } from '../../../api/object.ts';
 import { aggregationSelectors } from '../../graph/infer/access.ts';
 import { isInfrastructureKind } from '../../graph/selection/cluster-components.ts';
@@ -96,14 +96,21 @@ export function mayServeOthers(
   namespaces: readonly string[],
   access: readonly KubeObject[],
 ): boolean {
+  const bindings = isClusterRole(object) ? bindingsOf(object, access) : [];
   return (
     // Its controller may delete namespaces or cloud resources with it.
     (object.metadata.finalizers ?? []).length > 0 ||
-    (isClusterRole(object) ? bindingsOf(object, access) : [object])
+    bindings.some(bindsAllAccounts) ||
+    [object, ...bindings]
       .flatMap(granteesOf)
       .some((account) => !namespaces.includes(account.split('/')[0] ?? ''))
   );
 }
+
+const bindsAllAccounts = (binding: KubeObject): boolean =>
+  arrayAt(binding, 'subjects').some((one) =>
+    /^system:(serviceaccounts|authenticated)$/.test(textAt(one, 'name') ?? ''),
+  );
 
 export const isClusterRole = (object: KubeObject): boolean => kindOfRef(refOf(object)) === CLUSTER_ROLE;
 

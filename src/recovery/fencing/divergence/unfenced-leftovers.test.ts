@@ -5,6 +5,8 @@ import { type KubeObject, objectKey } from '../../../api/object.ts';
 import { RECOVERY_POINT_ANNOTATION, SCENARIO_LABEL } from '../../../api/ownership.ts';
 import type { PointManifest } from '../../../domain/objects/point-format/point.ts';
 import { objectDigest } from '../../../replication/objects/digest.ts';
+import type { Cluster } from '../../../system/kube/cluster.ts';
+import { confinedCluster } from '../../../system/kube/confined-cluster.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
 import { changesSince } from './divergence.ts';
 import { findStrangers } from './strangers.ts';
@@ -126,6 +128,45 @@ describe('an object that the returning application no longer has', () => {
     const notes = await removeDeletedObjects({ cluster, scenario }, back, signal);
 
     expect([objects.has(objectKey(role)), notes.length > 0]).toEqual([remains, remains]);
+  });
+
+  const role = anObject('ClusterRole', 'a');
+  const roleRef = { kind: 'ClusterRole', name: 'a' };
+
+  test.each([
+    ['system:serviceaccounts', {}, true],
+    ['system:authenticated', {}, true],
+    ['developers', {}, false],
+    ['system:authenticated', ours, false],
+  ])('is a ClusterRole of the group %s, bound with %j: it remains is %s', async (name, metadata, remains) => {
+    const binding = { ...aBinding('b', [], metadata), roleRef, subjects: [{ kind: 'Group', name }] };
+    const { cluster, objects } = aRegion(role, binding);
+    const back = { point: pointOf([]), departed: pointOf([role]).manifest, namespaces };
+
+    await removeDeletedObjects({ cluster, scenario }, back, signal);
+
+    expect(objects.size).toBe(remains ? 2 : Number(metadata !== ours));
+  });
+
+  test('remains if it is a ClusterRole that is bound in a namespace which the team may not read', async () => {
+    const binding = {
+      ...aBinding('b', ['system:serviceaccount:ci:deploy'], { namespace: 'ci' }),
+      kind: 'RoleBinding',
+      roleRef,
+    };
+    const { cluster: all, objects } = aRegion(role, binding);
+    const list: Cluster['list'] = async (type, options) => {
+      const found = await all.list(type, options, signal);
+      return { ...found, items: found.items.filter((one) => options.keep?.(one) !== false) };
+    };
+    const rules = [{ scenariosIn: ['dr'], namespaces, into: namespaces, hooks: false, patches: false }];
+    const grant = { region: 'eu-west', namespace: 'dr', rules };
+    const cluster = confinedCluster({ ...all, list }, grant, ['dr.shop']);
+    const back = { point: pointOf([]), departed: pointOf([role]).manifest, namespaces };
+
+    await removeDeletedObjects({ cluster, scenario }, back, signal);
+
+    expect(objects.has(objectKey(role))).toBe(true);
   });
 
   test('remains if the scenario no longer includes it, or excludes it', async () => {

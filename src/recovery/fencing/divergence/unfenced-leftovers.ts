@@ -26,6 +26,7 @@ import { objectDigest } from '../../../replication/objects/digest.ts';
 import { checkShared } from '../../../replication/objects/shared-objects.ts';
 import { listScenarioObjects } from '../../../replication/restore/standby/live.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
+import { sharedClient } from '../../../system/kube/confined-cluster.ts';
 import {
   listIn,
   MAX_PARALLEL_REQUESTS,
@@ -85,13 +86,17 @@ export async function removeDeletedObjects(
   const live = await liveObjects(cluster, absent, signal);
   const hasRoles = live.some(({ object }) => isClusterRole(object));
   const access = hasRoles ? await unlessForbidden(accessIn(cluster, signal), undefined) : [];
+  const isRemovable = (object: KubeObject, others: readonly KubeObject[] = []): boolean =>
+    isOwnable(objectKey(object)) && isOurs(object, scenario) && !mayServeOthers(object, namespaces, others);
+  // A binding that is deleted with its role does not keep it.
+  const staying = access?.filter(
+    (one) => isClusterRole(one) || !absent.includes(objectKey(one)) || !isRemovable(one),
+  );
   const kept = await inParallel(live, MAX_PARALLEL_REQUESTS, async (found) => {
     const { key, object } = found;
     if (object.metadata.deletionTimestamp !== undefined || controllerOf(object) !== undefined) return [];
     if (access === undefined && isClusterRole(object)) return [key];
-    const isRemovable =
-      isOwnable(key) && isOurs(object, scenario) && !mayServeOthers(object, namespaces, access ?? []);
-    return isRemovable && (await removeAlone(cluster, found, signal)) ? [] : [key];
+    return isRemovable(object, staying) && (await removeAlone(cluster, found, signal)) ? [] : [key];
   });
   if (kept.flat().length === 0) return [];
   return [
@@ -99,10 +104,10 @@ export async function removeDeletedObjects(
   ];
 }
 
-/** @throws KubeError */
+/** A team's own client would omit the RoleBindings of other teams, which may need its role. @throws KubeError */
 async function accessIn(cluster: Cluster, signal: AbortSignal): Promise<readonly KubeObject[]> {
   const types = [CLUSTER_ROLES, CLUSTER_ROLE_BINDINGS, ROLE_BINDINGS];
-  const lists = await Promise.all(types.map((type) => cluster.list(type, {}, signal)));
+  const lists = await Promise.all(types.map((type) => sharedClient(cluster).list(type, {}, signal)));
   return lists.flatMap(({ items }) => items);
 }
 
