@@ -18,6 +18,15 @@ test('a report records the request, the requesting program and the outcome, and 
   expect(executionReport.parse(JSON.parse(JSON.stringify(record)))).toEqual(record);
 });
 
+test('a DR test that had nothing to run is recorded as incomplete', () => {
+  const status = {
+    conditions: [{ type: 'Complete', status: 'True', reason: 'NothingRan' }],
+    plan: { ...plan, drill: { hasOnlyOperators: true, checks: [] } },
+  } as unknown as DRExecutionStatus;
+
+  expect(recordOf(anEnded(status), '1').outcome.incomplete).toBe(true);
+});
+
 test('hook commands and patch values are omitted', () => {
   const record = recordOf(anEnded(), '1');
 

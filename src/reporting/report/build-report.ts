@@ -10,7 +10,7 @@ import { findCondition } from '../../domain/base/conditions.ts';
 import { counted } from '../../domain/base/first-few.ts';
 import { parseDuration } from '../../domain/base/time.ts';
 import { isAutomatic } from '../../domain/executions/admission/admit.ts';
-import { isIncompleteTest } from '../../domain/executions/dr-test/results.ts';
+import { hasPassed } from '../../domain/executions/dr-test/results.ts';
 import { millisOf } from '../../domain/executions/protection/loss.ts';
 import type { ExecutionReport } from '../../domain/executions/report/report.ts';
 import { reportedLoss } from '../../domain/executions/report/report-loss.ts';
@@ -52,7 +52,7 @@ export function recordOf({ object, spec, status }: EndedExecution, version: stri
       phase: status.phase ?? '',
       ...definedFields({ message: status.message, serving: report?.serving, lost: report?.lost }),
       ...(wasAborted(status) && { wentBack: wasRolledBack(status) }),
-      ...(isIncompleteTest(status) && { incomplete: true }),
+      ...(status.phase === 'Succeeded' && !hasPassed(status) && { incomplete: true }),
       ...definedFields({
         took: report?.took,
         outage: report?.outage,

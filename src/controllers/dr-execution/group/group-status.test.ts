@@ -114,7 +114,7 @@ const tested = (reason: string, hasOnlyOperators?: true) =>
 it.for([
   ['Proven', [tested('Proven'), tested('NothingRan', true)]],
   ['DataNotVerified', [tested('Proven'), tested('NothingRan')]],
-  ['Proven', [tested('NothingRan', true)]],
+  ['NothingRan', [tested('NothingRan', true)]],
   ['DataNotVerified', [tested('DataNotVerified', true)]],
 ] as const)(
   'lets a joint test pass without its operators, but with no other gap: %s',

@@ -171,8 +171,9 @@ function completion(
   const idle = others.filter(({ status }) => status !== undefined && hadNothingToRun(status));
   const unproven = namesOf(others.filter((one) => !idle.includes(one)));
   const omitted = `. Not proven, because a DR test runs no operators: ${firstFew(namesOf(idle), 8)}`;
+  const reason = idle.length > 0 && idle.length === members.length ? 'NothingRan' : 'Proven';
   if (unproven.length === 0)
-    return condition('Complete', 'True', 'Proven', idle.length === 0 ? summary : `${summary}${omitted}`);
+    return condition('Complete', 'True', reason, idle.length === 0 ? summary : `${summary}${omitted}`);
   const message = `${summary}, but the test does not count as passed for ${firstFew(unproven, 5)}`;
   return condition('Complete', 'True', 'DataNotVerified', message);
 }

@@ -30,10 +30,10 @@ export function testsOf(executions: readonly TestView[], scenarioUid: string | u
 export const hasPassed = ({ phase, conditions }: DRExecutionStatus): boolean =>
   phase === 'Succeeded' && inconclusiveReason(findCondition(conditions, 'Complete')?.reason) === undefined;
 
-/** Such a test has done all that it can. It is no failure, but its scenario stays unproven. */
+/** Such a test has done all that it can. It is no failure, but its scenario stays unproven. A group has no plan. */
 export const hadNothingToRun = ({ phase, plan, conditions }: DRExecutionStatus): boolean =>
   phase === 'Succeeded' &&
-  plan?.drill?.hasOnlyOperators === true &&
+  (plan === undefined || plan.drill?.hasOnlyOperators === true) &&
   findCondition(conditions, 'Complete')?.reason === 'NothingRan';
 
 /** Whether a DR test has no failed step, and still has a gap that its user must close. */
