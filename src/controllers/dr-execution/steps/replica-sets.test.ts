@@ -11,9 +11,10 @@ import type { PointVolume } from '../../../domain/objects/point-format/point.ts'
 import { pendingStep } from '../../../domain/records/journal/step-kinds.ts';
 import { pointToRestore } from '../../../replication/points/point-to-restore.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
-import { emptyCache } from '../cache.ts';
+import { emptyCache, stepState } from '../cache.ts';
 import { createPassReader } from '../running/pass-reader.ts';
 import { drainPrimaries } from './replica-sets.ts';
+import { verify } from './verify.ts';
 
 const claim = (n: number): string => `PersistentVolumeClaim/shop/data-db-${n}`;
 
@@ -54,7 +55,7 @@ function source() {
       { ...context, readerFor: (one) => createPassReader(one, []) },
       never,
     );
-  return { live, clock, findings, drain };
+  return { live, clock, findings, drain, context };
 }
 
 test('a replica no longer counts as complete if the primary has outlived its pause', async () => {
@@ -77,3 +78,39 @@ test('a move from a source that has split since its last capture may lose writes
 
   expect(findings.mayLackWrites).toBe(true);
 });
+
+test.each([
+  [[claim(0)], true],
+  [[claim(0), claim(1)], undefined],
+])(
+  'if a failover cannot check the members, and %j were complete, it may lack writes: %s',
+  async (complete, doubt) => {
+    const { clock, findings, context } = source();
+    findings.completeMembers = complete;
+    const steps = (['Close', 'Capture'] as const).map((kind) => ({
+      ...pendingStep(kind),
+      phase: 'Succeeded' as const,
+    }));
+    const clusters = {
+      ...context.deps.clusters,
+      region: () => ({ kind: 'unavailable', reason: 'KubeconfigInvalid', message: 'expired' }) as const,
+    };
+    const attempt = () =>
+      verify.act(
+        {
+          ...context,
+          step: pendingStep('Verify'),
+          world: { ...context.world, steps },
+          deps: { ...context.deps, clusters },
+          readerFor: (one) => createPassReader(one, []),
+        },
+        never,
+      );
+    expect([(await attempt()).kind, findings.mayLackWrites]).toEqual(['waiting', undefined]);
+    stepState(context.cache, pendingStep('Verify')).triedSince = clock.tick();
+
+    await clock.advance(seconds(31));
+
+    expect([(await attempt()).kind, findings.mayLackWrites]).toEqual(['done', doubt]);
+  },
+);

@@ -153,7 +153,7 @@ export const behindAtStop = (volumes: readonly PointVolume[] | undefined, contex
   );
 
 /** The same for the restored PVCs. Without a final capture, the age of the recovery point covers the difference. */
-export const restoredBehind = (context: RestoreContext): readonly string[] =>
+export const restoredBehind = (context: StepContext & Pick<RestoreContext, 'point'>): readonly string[] =>
   hasSucceeded(context.world.steps, 'Close') && hasSucceeded(context.world.steps, 'Capture')
     ? behindAtStop(context.point.captured.volumes, context).map(
         renamedBy(context.world.plan.transforms ?? []),
@@ -168,3 +168,11 @@ function recordDoubts(doubts: readonly string[], { record }: StepContext): void 
 
 export const checkLeaders = (members: readonly CheckedMember[], context: RestoreContext): void =>
   recordDoubts(doubtsAboutWrites(members, restoredBehind(context)), context);
+
+/** For a failover whose step `verify` has ended without an answer. */
+export function doubtUncheckedLeaders(context: StepContext): void {
+  const point = context.cache.point.opened;
+  const behind = point === undefined ? [] : restoredBehind({ ...context, point });
+  const doubt = `The member on ${firstFew(behind, 3)} may lack the last writes, and it could not be checked whether it is now the primary`;
+  recordDoubts(behind.length === 0 ? [] : [doubt], context);
+}

@@ -40,7 +40,7 @@ import { inParallel } from '../../../system/runtime/parallel.ts';
 import { ageOf, stepState } from '../cache.ts';
 import { inRegion, type RestoreContext } from './in-region.ts';
 import { ownedPods } from './owned-pods.ts';
-import { checkLeaders, checkOf, SCRIPT_TIMEOUT } from './replica-sets.ts';
+import { checkLeaders, checkOf, doubtUncheckedLeaders, SCRIPT_TIMEOUT } from './replica-sets.ts';
 import type { StepActions, StepContext } from './step.ts';
 import { withRefill } from './with-refill.ts';
 
@@ -68,14 +68,18 @@ async function attempt(context: StepContext, signal: AbortSignal): Promise<Obser
   return observed ?? conclude({ findings: [finding], coversAllData: false }, context);
 }
 
-function conclude(verification: Verification, { step, world, cache, deps }: StepContext): Observation {
+function conclude(verification: Verification, context: StepContext): Observation {
+  const { step, world, cache, deps } = context;
   const now = deps.clock.tick();
   const memory = stepState(cache, step);
   // One failed request must not turn a broken database into a warning.
   if (verification.findings.some(({ state }) => state === 'broken')) memory.lastBroken = now;
   const waited =
     memory.lastBroken === undefined ? ageOf(cache, step.id, now) : between(memory.lastBroken, now);
-  return concludeVerification(verification, world.plan, waited);
+  const result = concludeVerification(verification, world.plan, waited);
+  if (result.kind === 'done' && verification.findings.some(({ state }) => state === 'unreachable'))
+    doubtUncheckedLeaders(context);
+  return result;
 }
 
 /** @throws KubeError */

@@ -151,6 +151,16 @@ describe('reportOf', () => {
       expect(reportOf({ ...facts, manifest, steps: [close, capture, ...steps, verify] }).lost).toBe(lost);
     });
 
+    test('the loss is unknown if verify is skipped and the recovery point cannot be read', () => {
+      const verify = { ...step('verify', 'Verify', '2026-01-01T00:00:52Z'), phase: 'Skipped' } as const;
+      const moved = { ...facts, plan: { ...plan, move: plannedMove }, manifest: undefined };
+
+      expect(reportOf({ ...moved, steps: [close, capture, ...steps] }).lost).toBe('nothing');
+      expect(reportOf({ ...moved, steps: [close, capture, ...steps, verify] }).lost).toBe(
+        'an unknown amount',
+      );
+    });
+
     test('the loss of a rollback is unknown if a database has discarded writes', () => {
       const rolledBack = { ...facts, steps: [close, step('reopen', 'Reopen', '2026-01-01T00:01:00Z')] };
       const report = rollbackReport({ ...rolledBack, mayLackWrites: true, dataNotes: ['writes are lost'] });

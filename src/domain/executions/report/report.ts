@@ -70,7 +70,8 @@ export function reportOf(facts: ReportFacts): ExecutionReport {
   const isUnchecked =
     isFinal &&
     (verifyStepOf(steps)?.phase ?? 'Succeeded') !== 'Succeeded' &&
-    [...databasesIn(manifest?.volumes ?? []).values()].some(({ health }) => health?.role === 'replica');
+    (manifest === undefined ||
+      [...databasesIn(manifest.volumes ?? []).values()].some(({ health }) => health?.role === 'replica'));
   const isKnown = isDated && isListed && !isPassed && !isUnchecked && facts.mayLackWrites !== true;
   const losses = [lossOf(copies, writes), ofReplicators, ...(isKnown ? [] : [UNKNOWN])];
   const took = measures.took(facts, begunAt);
