@@ -20,7 +20,7 @@ import {
   type StartContext,
   timeSince,
 } from './context.ts';
-import { admitClients, isHeld } from './hold-clients.ts';
+import { admitClients, holdOn } from './hold-clients.ts';
 
 /** How long clients wait for the next member. One that cannot start must not keep the database down. */
 const MAX_STALL = seconds(60);
@@ -37,17 +37,20 @@ export async function followPrimary(
   const expected = membersToJoin(set, context);
   if (expected.length === 0 || context.onLostWrites === undefined) return [];
   const running = await runningMembers(expected, context, signal);
-  if (running.length === 0 || running.some(({ pod }) => isUntouched(pod, context))) return [];
+  if (running.length === 0) return [];
+  // These Pods were only restarting when the hold began.
+  const isProduction = running.some(({ pod }) => isUntouched(pod, context));
   const event = `joined ${running.map(({ pod, container }) => runningInstance(pod, container)).join()}`;
-  if (running.length > 1 && !context.memory.has(event) && (await join(set, running, context, signal)))
-    context.memory.set(event, context.clock.tick());
-  if (!(await isHeld(set, context, signal))) return [];
+  const isDue = !isProduction && running.length > 1 && !context.memory.has(event);
+  if (isDue && (await join(set, running, context, signal))) context.memory.set(event, context.clock.tick());
+  const hold = await holdOn(set, context, signal);
+  if (hold === undefined) return [];
   const key = objectKey(set);
   const isComplete = running.length === expected.length && context.memory.has(event);
   const limit = Math.min(MAX_STALL, context.stepTimeout / 4);
-  if (!isComplete && timeSince(`running ${key} ${running.length}`, context) < limit)
+  if (!isProduction && !isComplete && timeSince(`running ${key} ${running.length}`, context) < limit)
     return [{ message: `${key} admits clients once its ${expected.length} members have joined` }];
-  await admitClients(set, context, signal);
+  await admitClients(hold, context.cluster, signal);
   return [];
 }
 

@@ -3,14 +3,15 @@
  * primary, and a write that reached a second one would be lost. A NetworkPolicy does this, because an operator undoes
  * changes to its Services and labels.
  *
- * The policy's owner is a Job without Pods. Kubernetes deletes both at the Job's deadline, so a hold also ends if the
- * execution is cancelled or Antipode is gone. Ending it earlier needs no permission to delete.
+ * The policy's owner is a Job without Pods. Kubernetes deletes both at the Job's deadline, so a hold also ends if
+ * Antipode is gone. Ending it earlier needs no permission to delete.
  */
 import { fieldsAt } from '../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../api/object.ts';
-import { boundedName, PLACEHOLDER_LABEL } from '../../api/ownership.ts';
+import { boundedName, HELD_BY_LABEL, PLACEHOLDER_LABEL } from '../../api/ownership.ts';
 import { FENCE_EXEMPT_LABEL } from '../../api/v1alpha1/dr-scenario-replicators.ts';
 import { type Member, membersToJoin } from '../../domain/data/startup/members.ts';
+import type { Cluster } from '../../system/kube/cluster.ts';
 import { createIfAbsent, unlessCode } from '../../system/kube/requests.ts';
 import { JOBS, NETWORK_POLICIES } from '../../system/kube/resource-types.ts';
 import { outcomeOf, withSecondAttempt } from '../../system/request-outcome.ts';
@@ -45,9 +46,10 @@ async function createHold(
   context: StartContext,
   signal: AbortSignal,
 ): Promise<void> {
-  const { cluster, stepTimeout } = context;
+  const { cluster, stepTimeout, executionUid } = context;
   if ((await runningMembers(members, context, signal)).length > 0) return;
-  const metadata = { ...holdOf(set), labels: { [PLACEHOLDER_LABEL]: 'hold', [FENCE_EXEMPT_LABEL]: 'true' } };
+  const labels = { [PLACEHOLDER_LABEL]: 'hold', [HELD_BY_LABEL]: executionUid, [FENCE_EXEMPT_LABEL]: 'true' };
+  const metadata = { ...holdOf(set), labels };
   // No Pod is created from it. A member's spec meets the namespace's admission policies.
   const template = { spec: { ...fieldsAt(members[0]?.pod, 'spec'), restartPolicy: 'Never' } };
   const timer = { activeDeadlineSeconds: Math.ceil(stepTimeout / 1000), ttlSecondsAfterFinished: 0 };
@@ -69,20 +71,29 @@ async function createHold(
   await createIfAbsent(policy, cluster, signal);
 }
 
-/** @throws KubeError */
-export const isHeld = async (set: KubeObject, { cluster }: StartContext, signal: AbortSignal) =>
-  (await cluster.get(NETWORK_POLICIES, holdOf(set), signal)) !== undefined;
+/** @returns the NetworkPolicy that keeps the clients of this workload away. @throws KubeError */
+export const holdOn = (set: KubeObject, { cluster }: StartContext, signal: AbortSignal) =>
+  cluster.get(NETWORK_POLICIES, holdOf(set), signal);
 
 /** Idempotent. The policy selects no Pod from now on, because its deletion may take a while. @throws KubeError */
-export async function admitClients(
-  set: KubeObject,
-  { cluster }: StartContext,
-  signal: AbortSignal,
-): Promise<void> {
+export async function admitClients(hold: KubeObject, cluster: Cluster, signal: AbortSignal): Promise<void> {
   const podSelector = { matchLabels: { [PLACEHOLDER_LABEL]: 'none' } };
-  for (const [type, spec] of [
-    [NETWORK_POLICIES, { podSelector }],
-    [JOBS, { activeDeadlineSeconds: 1 }],
-  ] as const)
-    await unlessCode(cluster.mergePatch(type, holdOf(set), { spec }, signal), 'NotFound', undefined);
+  const patch = (type: typeof JOBS, spec: object) =>
+    unlessCode(cluster.mergePatch(type, hold.metadata, { spec }, signal), 'NotFound', undefined);
+  const emptied = await outcomeOf(patch(NETWORK_POLICIES, { podSelector }), signal);
+  const expired = await outcomeOf(patch(JOBS, { activeDeadlineSeconds: 1 }), signal);
+  // Either change ends the hold, so an admission policy may deny the other.
+  if (emptied.kind !== 'done' && expired.kind !== 'done') throw emptied.error;
+}
+
+/** Ends the holds that an execution has left in effect. @returns a warning for each. @throws KubeError */
+export async function liftHolds(uid: string, cluster: Cluster, signal: AbortSignal): Promise<string[]> {
+  const labelSelector = `${HELD_BY_LABEL}=${uid}`;
+  const { items } = await cluster.list(NETWORK_POLICIES, { labelSelector }, signal);
+  const holds = items.filter((one) => fieldsAt(one, 'spec', 'podSelector', 'matchLabels') === undefined);
+  for (const hold of holds) await admitClients(hold, cluster, signal);
+  return holds.map(
+    (hold) =>
+      `${objectKey(hold)} was lifted before the members of its database had joined, so several may accept writes. Check that only one is the primary`,
+  );
 }
