@@ -5,8 +5,10 @@ import { afterAll, expect, test, vi } from 'vitest';
 import { localShell } from '../../../test/support/hooks/local-shell.ts';
 import { hooks, never, pod, region } from '../../../test/support/hooks/region.ts';
 import { silent } from '../../../test/support/silent-log.ts';
+import { minutes } from '../../domain/base/time.ts';
 import { areQuiesced, preparingHook } from '../../domain/data/volumes/pvc-users.ts';
 import { systemClock } from '../../system/clock.ts';
+import { startHold } from './hold.ts';
 import { withCaptureHooks } from './hook-order.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'antipode-hold-'));
@@ -25,6 +27,17 @@ function capture<T>(script: string, work: () => Promise<T>, maxDuration = '1m', 
 test('the lock is held during the copy and released after it', async () => {
   expect(await capture(LOCKING, async () => existsSync(LOCK))).toMatchObject({ kind: 'done', value: true });
   expect(existsSync(LOCK)).toBe(false);
+});
+
+test('what a command prints at its end outlasts hours of empty lines', async () => {
+  const { cluster } = region([pod('db-0')], localShell({}));
+  const command = ['sh', '-c', "echo antipode-held; yes '' | head -n 10000; cat >/dev/null; echo label"];
+  const request = { command, timeout: minutes(1), maxDuration: minutes(1) };
+  const target = { namespace: 'shop', name: 'db-0', container: 'db' };
+
+  const hold = await startHold(target, request, { cluster, clock: systemClock }, never);
+
+  expect(typeof hold === 'object' && (await hold.release()).lines).toEqual(['label']);
 });
 
 test('the lock is released if the copy throws', async () => {

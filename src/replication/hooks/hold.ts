@@ -39,6 +39,7 @@ export interface Hold extends Pick<Released, 'lines'> {
 
 /** Time for the command to end after its deadline. A client may need seconds just to start. */
 const GRACE_PERIOD = seconds(30);
+/** Empty lines do not count: a backup prints one each second, and its label after all of them. */
 const MAX_LINES = 2000;
 const [HELD, RELEASED, ENDED] = ['antipode-held', 'antipode-released', 'antipode-ended'] as const;
 
@@ -62,7 +63,7 @@ export async function startHold(
     else if (line.startsWith(ENDED)) {
       seen.code = Number(line.slice(ENDED.length));
       input.resolve();
-    } else if (lines.length < MAX_LINES) lines.push(line);
+    } else if (line !== '' && lines.length < MAX_LINES) lines.push(line);
   };
   const request = {
     container: pod.container,
