@@ -1,5 +1,6 @@
 # One atomic snapshot is a crash image, which PostgreSQL recovers from its WAL, so nothing runs for it. Files are copied
 # during a non-exclusive base backup, and the WAL after it. No query waits, and backup_label exists only in the copy.
+# Later copies add only the WAL to that base, for as long as a temporary slot keeps it.
 # Source: the PostgreSQL manual, "File System Level Backup" and "Making a Base Backup Using the Low Level API".
 name: postgresql
 match:
@@ -45,6 +46,10 @@ setup: |
     password=$(setting POSTGRES_PASSWORD POSTGRESQL_PASSWORD PATRONI_SUPERUSER_PASSWORD PGPASSWORD)
     { [ -n "$admin" ] && login postgres "$admin"; } || login "$user" "$password" || login postgres "$password" || fail "$refusal"
   }
+  data_directory() {
+    data=$(sql -c "SELECT setting FROM pg_settings WHERE name = 'data_directory'")
+    data=${data:-$PGDATA}
+  }
   in_databases() {
     names=$(sql -c "SELECT datname FROM pg_database WHERE datallowconn AND NOT datistemplate AND has_database_privilege(oid, 'CONNECT')")
     one() { PGDATABASE=$2; "$1"; }
@@ -52,8 +57,7 @@ setup: |
   }
 paths: |
   connect
-  data=$(sql -c "SELECT setting FROM pg_settings WHERE name = 'data_directory'")
-  data=${data:-$PGDATA}
+  data_directory
   [ -d "$data" ] || fail "$PGUSER may not read data_directory, and PGDATA is not set"
   own=$(for path in "$data" "$data"/pg_tblspc/* "$data/pg_wal"; do [ ! -e "$path" ] || readlink -f "$path"; done)
   printf '%s\n' "$own"
@@ -106,9 +110,27 @@ backup: |
     require "restart_lsn IS NOT NULL $slot AND active_pid = $holder" \
       'the replication slot antipode_backup was lost. Check max_slot_wal_keep_size, and the free space for WAL'
   }
+  ask "SELECT active_pid $slot"
+  holder=${reply:-0}
+  if [ "$MODE" = Watch ]; then
+    ask "SET application_name = 'antipode-copy'"
+    # The WAL continues a base only with the same slot and role, and on the same timeline.
+    identify() {
+      has_slot
+      ask "SELECT concat_ws(',', active_pid, restart_lsn, pg_is_in_recovery()) $slot"
+      current=$reply,$(ls "$wal/" | grep '\.history$' | tail -n 1)
+    }
+    same_history() { identify; [ "$current" = "$first" ] || fail 'the timeline changed during the copy'; }
+    identify
+    first=$current
+    ask 'SELECT CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_flush_lsn() END'
+    printf '%s\n' "file $data/antipode_wal_end" "text $reply"
+    ask "SELECT '$reply'::pg_lsn - '0/0'"
+    echo "log $first $reply"
+    held_while same_history
+    exit
+  fi
   if [ "$MODE" = Files ]; then
-    ask "SELECT active_pid $slot"
-    holder=${reply:-0}
     ask "SELECT $start"
     held_while has_slot
     ask "SELECT replace(rtrim(labelfile, chr(10)), chr(10), '|') FROM $stop"
@@ -134,15 +156,28 @@ backup: |
   # An operator that was cut off may have left its session.
   ask "SELECT pg_terminate_backend(active_pid), pg_sleep(1) $slot"
   ask "SELECT pg_backend_pid() FROM pg_create_physical_replication_slot('antipode_backup', true, true)"
-  holder=$reply
+  holder=$reply idle=0
   keeps_wal() {
     has_slot
+    # Between captures it keeps no more than a crash may have to replay anyway, and not for an operator that is gone.
+    ask "SELECT CASE WHEN EXISTS (SELECT FROM pg_stat_activity WHERE application_name = 'antipode-copy') THEN 0
+      WHEN $position - '$first'::pg_lsn > pg_size_bytes(current_setting('max_wal_size')) THEN 1200 ELSE $idle + 1 END"
+    idle=$reply
+    [ "$idle" -lt 1200 ] || fail 'the WAL has exceeded max_wal_size, or no copy has needed it for 20 minutes'
     has_room && return
     printf '%s\n' "$full" >&2
     # Only a checkpoint frees the space.
     ask "SELECT pg_drop_replication_slot('antipode_backup'); CHECKPOINT"
     exit 1
   }
+  # The WAL restores these folders, or the server empties them when it starts. Its messages are worth no new base.
+  for folder in base global pg_commit_ts pg_dynshmem pg_logical pg_multixact pg_notify pg_serial pg_snapshots pg_stat \
+    pg_stat_tmp pg_subtrans pg_twophase pg_xact; do echo "logged $data/$folder"; done
+  for folder in "$data"/pg_tblspc/*/PG_*; do [ ! -d "$folder" ] || echo "logged $(readlink -f "$folder")"; done
+  ask "SELECT setting FROM pg_settings WHERE name = 'log_directory' AND current_setting('logging_collector')::bool"
+  if [ -n "$reply" ] && folder=$(cd "$data" && cd -P "$reply" 2>/dev/null && pwd); then
+    case $data/ in "${folder%/}"/*) ;; *) echo "logged $folder" ;; esac
+  fi
   # A standby's backup ends at the position in pg_control.
   printf 'last %s\n' "$data/global/pg_control" "$data/pg_replslot" "$wal"
   held_while keeps_wal
@@ -167,6 +202,14 @@ health: |
       fail 'the standby does not stream from a primary. Check that one is running. If it is, read the log of the standby, and clone it again (patronictl reinit, or pg_basebackup)'
   else
     echo 'role primary'
+    # Recovery accepts a WAL that ends early. A flush can stop at a page boundary, inside a record that is never replayed.
+    data_directory
+    if end=$(grep -sxE '[0-9A-F]{1,8}/[0-9A-F]{1,8}' "$data/antipode_wal_end"); then
+      reached=$(sql -c "SELECT '$end' <= coalesce(CASE WHEN ('$end'::pg_lsn - '0/0') % current_setting('wal_block_size')::int > 0
+        THEN pg_last_wal_replay_lsn() END, pg_current_wal_lsn())")
+      [ "$reached" = t ] ||
+        fail "the restored WAL ends before $end, so commits are missing. Use another recovery point, or delete $data/antipode_wal_end to accept the loss"
+    fi
     [ "$5" = t ] || fail 'commits wait for a synchronous standby. Start the standbys in synchronous_standby_names'
   fi
 fingerprint: |

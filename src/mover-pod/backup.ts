@@ -5,6 +5,7 @@ import { dirname, join } from 'node:path';
 import { numberAt, textAt } from '../api/fields.ts';
 import { firstFew } from '../domain/base/first-few.ts';
 import { isSmallCopy } from '../domain/data/mover/daily-read.ts';
+import { POINT_TAG } from '../domain/data/mover/repository.ts';
 import {
   type BackupOperation,
   failure,
@@ -41,7 +42,6 @@ import { asSource } from './server-folders.ts';
 import { copyWithSqlite, type SqlitePlace } from './sqlite/copy.ts';
 import { PATTERN_LIMIT, patternFor, Sweeper } from './sweep.ts';
 
-export const POINT_TAG = 'point=';
 export const OVERLAY_TAG = 'overlay=';
 export const OWNER_TAG = 'owner=';
 /** On ext4, XFS and Btrfs, the first write to a mapped page after its writeback updates the file's timestamps. */

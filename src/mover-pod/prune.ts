@@ -2,14 +2,14 @@
 import { arrayAt, numberAt, textAt } from '../api/fields.ts';
 import { parseQuantity } from '../domain/base/quantity.ts';
 import { fromRfc3339 } from '../domain/base/time.ts';
-import { expiredSnapshots, type StoredSnapshot } from '../domain/data/mover/repository.ts';
+import { expiredSnapshots, POINT_TAG, type StoredSnapshot } from '../domain/data/mover/repository.ts';
 import {
   type ForgetOperation,
   failure,
   type MoverFailure,
   type MoverResult,
 } from '../domain/data/mover/task.ts';
-import { OWNER_TAG, POINT_TAG } from './backup.ts';
+import { OWNER_TAG } from './backup.ts';
 import { findMissingPacks } from './check.ts';
 import { withUnlock } from './locks.ts';
 import { EXIT, failureOf, query, type Restic } from './restic.ts';

@@ -13,6 +13,7 @@ import {
 } from '../domain/data/mover/task.ts';
 import { copyBucket } from './bucket/copy.ts';
 import { checkSlice, repairAround } from './check.ts';
+import { unlessOnlyLogged } from './logged.ts';
 import { backUpWithCopies, saveOverlay } from './overlay.ts';
 import { prune, unlessStaleIndex, withCurrentIndex } from './prune.ts';
 import { restoreOrReplacement } from './replacement.ts';
@@ -53,12 +54,12 @@ export async function runTask(
   if (operation.kind === 'CheckSqlite') return checkSqlite(operation.paths, place);
   if (operation.kind === 'BackupOverlay') return saveOverlay(operation, place);
   if (operation.kind === 'Backup') {
-    return operation.integrity === 'Repair'
-      ? repairAround(() => backUpWithCopies({ ...operation, parent: undefined }, place), {
-          ...place,
-          abandoned: operation,
-        })
-      : withCurrentIndex(() => backUpWithCopies(operation, place), restic);
+    const anew = () => backUpWithCopies({ ...operation, parent: undefined }, place);
+    return unlessOnlyLogged(operation, place, () =>
+      operation.integrity === 'Repair'
+        ? repairAround(anew, { ...place, abandoned: operation })
+        : withCurrentIndex(() => backUpWithCopies(operation, place), restic),
+    );
   }
   const seed = (): Promise<void> =>
     copySeed(asSource(pathOf('seed'), operation.serverFolders), volume, context.signal).catch(

@@ -105,8 +105,9 @@ export function createReconcilers(
     return autoscaling.optional().safeParse(at(region, 'spec', 'autoscaling')).data;
   };
   const waiting = createWaitingMovers(clock, leadership.signal);
+  const kept = { process: leadership.signal, byMember: new Map() };
   const [slots, format] = [createSlots(), outside];
-  const moverServices = { autoscalingOf, secrets, random, slots, transfers, waiting, format };
+  const moverServices = { autoscalingOf, secrets, random, slots, transfers, waiting, kept, format };
   const access = createScenarioAccess({
     regions: watched.regions,
     policy: options.access,

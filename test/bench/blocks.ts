@@ -70,12 +70,14 @@ async function unprotect(site: Site, { name }: BlockDatabase): Promise<void> {
     rm -r ${bucketOf(site, `antipode/volumes/dr.${name}`)}`);
 }
 
-/** Only its copies are compared, so a quota keeps pre-filling from competing with them. */
-async function withFiles(site: Site, app: BlockDatabase): Promise<Cycle> {
+/** With default settings. Only its copies are compared, so a quota keeps pre-filling from competing with them. */
+async function withFiles(site: Site, app: BlockDatabase): Promise<{ files: Cycle; wal: Cycle }> {
   await site.run('kubectl --context eu-north -n antipode-data create quota no-pods --hard=pods=0');
-  await app.protect({});
+  await app.protect({}, '20m');
   await app.until('a first point', ({ recoveryPoint }) => recoveryPoint !== undefined);
-  const measured = await cycle(site, app, () => app.succeed('Capture'));
+  // The first point is from a snapshot. The second is the base, and the third adds the WAL.
+  const next = () => cycle(site, app, () => app.succeed('Capture'));
+  const measured = { files: await next(), wal: await next() };
   await unprotect(site, app);
   await site.run('kubectl --context eu-north -n antipode-data delete quota no-pods');
   return measured;
@@ -155,7 +157,7 @@ async function underWrites(site: Site, app: BlockDatabase) {
 async function ofSize(site: Site, gigabytes: number) {
   const app = blockDatabase(site, `rows-${gigabytes}`, gigabytes * 1e9);
   await app.create();
-  const [velero, files] = [await withVelero(site, app), await withFiles(site, app)];
+  const [velero, { files, wal }] = [await withVelero(site, app), await withFiles(site, app)];
   const peak = await watchMemory();
   const { tracked, compared, read } = await withBlocks(site, app);
   const memory = await peak();
@@ -164,11 +166,12 @@ async function ofSize(site: Site, gigabytes: number) {
     ...Object.entries({
       Velero: velero,
       files,
+      WAL: wal,
       'tracked blocks': tracked,
       'compared blocks': compared,
     }).flatMap(([method, { seconds, uploaded }]): Figure[] => [
       { what: `${method}: cycle`, value: seconds, unit: 's' },
-      { what: `${method}: uploaded`, value: uploaded, unit: 'MiB' },
+      { what: `${method}: uploaded`, value: uploaded, unit: 'MiB', ...(method === 'WAL' && { limit: 15 }) },
     ]),
     { what: 'uploaded / changed blocks', value: tracked.uploaded / tracked.changed, unit: 'x', limit: 2 },
     { what: 'uploaded / file mover', value: tracked.uploaded / files.uploaded, unit: 'x', limit: 0.2 },

@@ -6,7 +6,7 @@ import { type BenchVolume, type Load, volumeOn } from './data-volume.ts';
 import type { Figure } from './figures.ts';
 
 const CASES = [
-  { name: 'rpo-postgresql', what: 'PostgreSQL', content: 'PostgreSQL', seconds: 60, points: 10 },
+  { name: 'rpo-postgresql', what: 'PostgreSQL', content: 'PostgreSQL', seconds: 15, points: 20 },
   { name: 'rpo-live', what: 'a live copy', content: 'LiveFiles', seconds: 60, points: 10 },
   { name: 'rpo-snapshots', what: 'snapshots', content: 'Files', seconds: 240, points: 3 },
 ] as const;

@@ -80,7 +80,7 @@ test('a pre-filled volume follows online backups, and loses the label with the c
   expect(await restored.run(psql('SELECT count(*) FROM pg_replication_slots'))).toBe('0');
 
   await db.stop('SIGINT');
-  const stopped = await mover.backUp(volume?.claim ?? '', source, {});
+  const stopped = (await mover.backUp(volume?.claim ?? '', source, {})) ?? expect.unreachable();
   const lost = { snapshot: 'f'.repeat(64), paths: ['pg/pg_wal'] };
   const before = fingerprintOf({ root: filled, skipped: [] });
   await expect(mover.refresh({ ...stopped, overlay: lost })).rejects.toThrow('ResticFailed');

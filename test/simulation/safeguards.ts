@@ -103,6 +103,20 @@ export const SAFEGUARDS: Record<string, Safeguard> = {
       "Recording a volume's data on the volume too, because an operator may remove the PVC's annotations",
     edits: [{ file: 'src/replication/volumes/mover/staging/hand-over.ts', from: 'note ?? null', to: 'null' }],
   },
+  'own-snapshot': {
+    description: 'Giving each point its own snapshot of a base that it shares',
+    edits: [{ file: 'src/replication/volumes/mover/backup/backup.ts', from: 'snapshot: own, ', to: '' }],
+  },
+  'log-watch': {
+    description: 'Discarding a copy whose log was lost during the capture',
+    edits: [
+      {
+        file: 'src/replication/databases/online-backup.ts',
+        from: 'await end(backup, backup.watch);',
+        to: 'await backup.watch?.release();',
+      },
+    ],
+  },
   'direct-read-check': {
     description: 'Discarding a direct read that is worse than the snapshot that it replaces',
     edits: [

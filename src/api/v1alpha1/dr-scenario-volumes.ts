@@ -162,7 +162,7 @@ const volumeStatus = z.object({
     .describe('The database on this PVC, if one was recognised.'),
   snapshotDriver: textUpTo(253).optional().describe('CSI driver that takes a snapshot for each copy.'),
   snapshotMillis: optionalInt.describe('Internal: how long the capture waited for its snapshots.'),
-  slowSnapshots: messageText.optional().describe('If snapshots are too slow: whether and why they are used.'),
+  slowSnapshots: messageText.optional().describe('If snapshots cost more: whether and why they are used.'),
   snapshotLocation: textUpTo(253)
     .optional()
     .describe('For SnapshotHandle: where its VolumeSnapshotClass stores snapshots, if it names a location.'),
@@ -182,6 +182,7 @@ const volumeStatus = z.object({
       'For a block copy. Tracked: the driver reported the changed blocks. Compared: all blocks were read.',
     ),
   copyMillis: optionalInt.describe('Internal: for Mover: duration of an incremental last copy.'),
+  replayBytes: optionalInt.describe('Internal: for Mover: bytes of log that a restore replays.'),
   bytes: optionalInt.describe('For Mover: size of all files, or of the device.'),
   bytesUploaded: optionalInt.describe('For Mover: bytes that the last copy added to the bucket.'),
   repositoryBytes: optionalInt.describe('For Mover: size of its repository at `measuredAt`.'),

@@ -8,6 +8,7 @@ import { SCRIPT_FILE } from '../../domain/data/mover/block-image.ts';
 import {
   keyOfRepository,
   locationVariables,
+  POINT_TAG,
   repositoryLocation,
   repositoryOf,
   repositoryPassword,
@@ -15,7 +16,7 @@ import {
 } from '../../domain/data/mover/repository.ts';
 import { pvcNameFromKey } from '../../domain/data/volumes/unprotected.ts';
 import type { Keyring } from '../../domain/objects/point-format/recovery-key.ts';
-import { OVERLAY_TAG, POINT_TAG } from '../../mover-pod/backup.ts';
+import { OVERLAY_TAG } from '../../mover-pod/backup.ts';
 import { noScenario } from '../connection/find-namespace.ts';
 import { readScenario } from '../connection/read-scenario.ts';
 import {

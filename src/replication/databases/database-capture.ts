@@ -26,7 +26,7 @@ import type { PointVolume } from '../../domain/objects/point-format/point.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';
 import { type Database, EXEC_CONCURRENCY } from './find-databases.ts';
 import { type CaptureDeps, MemberCapture } from './member-capture.ts';
-import { OnlineBackups } from './online-backup.ts';
+import { OnlineBackups, type OnlineDeps } from './online-backup.ts';
 
 /** By key of the PVC. */
 type Problems = ReadonlyMap<string, string>;
@@ -51,7 +51,7 @@ export class DatabaseCapture {
   constructor(
     databases: readonly Database[],
     copies: PvcCopies,
-    deps: CaptureDeps,
+    deps: OnlineDeps,
     previous: readonly PointVolume[] = [],
   ) {
     this.#previous = previous.filter(({ claim }) => copies.has(claim));

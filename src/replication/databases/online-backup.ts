@@ -5,20 +5,30 @@
  *
  * The log decides how new a copy is, so only its pass waits for the member's round. A replica is then seconds behind
  * its primary, however long the data takes.
+ *
+ * If the script names the paths that its log restores, the log is still kept after the capture. The next ones then reuse
+ * the copy of the data, their base:
+ *
+ *   watch the log → confirm that no other file has changed … copy the log → stop watching it
  */
 
-import { millis, minutes } from '../../domain/base/time.ts';
+import { sumOf } from '../../domain/base/quantity.ts';
+import { between, millis, minutes, type Tick } from '../../domain/base/time.ts';
 import {
   BACKUP_LIMIT,
+  bytesToReplay,
   type Location,
+  type LogMark,
   locate,
   type OverlayRequest,
   parseAddedFiles,
-  parseLastPaths,
+  parseLogMark,
+  parsePaths,
 } from '../../domain/data/databases/online-backup.ts';
-import { commandFor, scriptTimeout } from '../../domain/data/databases/profiles.ts';
+import { commandFor, type ScriptInput, scriptTimeout } from '../../domain/data/databases/profiles.ts';
 import type { SqliteFiles, SqliteOutcome } from '../../domain/data/mover/task.ts';
-import type { PointVolume } from '../../domain/objects/point-format/point.ts';
+import type { PointVolume, ResticCopy } from '../../domain/objects/point-format/point.ts';
+import { linkAbort } from '../../system/runtime/deadline.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';
 import { type Hold, startHold } from '../hooks/hold.ts';
 import { EXEC_CONCURRENCY } from './find-databases.ts';
@@ -28,10 +38,16 @@ import type { CaptureDeps, MemberCapture } from './member-capture.ts';
 export interface OnlinePart {
   /** Paths that an overlay will add. */
   readonly omit?: readonly string[];
+  /** Paths that the log restores. With `base`, that copy serves again, or the pass fails if another file has changed. */
+  readonly logged?: { readonly paths: readonly string[] } & Partial<Continuation>;
   readonly overlay?: OverlayRequest;
   readonly sqlite?: SqliteFiles;
   readonly onSqlite?: (outcome: SqliteOutcome | undefined) => void;
 }
+
+/** `bytes` of log follow the backup that `base` is from. */
+type Continuation = { readonly base: ResticCopy | undefined; readonly bytes: number | undefined };
+type Bases = ReadonlyMap<string, ResticCopy | undefined>;
 
 /** By key of the PVC: its copy, or why there is none. */
 type Copies = ReadonlyMap<string, PointVolume | string>;
@@ -42,10 +58,24 @@ interface Backup {
   readonly member: MemberCapture;
   log?: Hold | undefined;
   data?: Hold | undefined;
+  /** It lasts for one capture, and fails if the log does not. */
+  watch?: Hold | undefined;
+  /** Lets the log outlast this capture. Unset if it must not. */
+  detach?: (() => void) | undefined;
   last: readonly Location[];
+  logged: readonly Location[];
   added: readonly (Location & { readonly text: string })[];
+  origin?: { readonly mark: LogMark; readonly at: Tick } | undefined;
   state: 'new' | 'started' | 'failed';
 }
+
+/** The backups whose log is kept between captures. They end with this process, so nothing about them is stored. */
+export interface KeptBackups {
+  readonly process: AbortSignal;
+  readonly byMember: Map<string, Omit<Backup, 'member'> & { readonly bases: Bases }>;
+}
+
+export type OnlineDeps = CaptureDeps & { readonly kept?: KeptBackups | undefined };
 
 /** Starting a backup writes all changed buffers. */
 const START_TIMEOUT = minutes(15);
@@ -54,16 +84,16 @@ const OLD_MOVER = 'the mover image cannot lock SQLite files. Upgrade the chart i
 export class OnlineBackups {
   readonly #members: readonly MemberCapture[];
   readonly #backups: readonly Backup[];
-  readonly #deps: CaptureDeps;
+  readonly #deps: OnlineDeps;
   /** The copies that were made during a backup. */
   readonly #bases = new Map<string, PointVolume | string>();
   readonly #sqlite = new Map<string, SqliteOutcome>();
 
-  constructor(members: readonly MemberCapture[], deps: CaptureDeps) {
+  constructor(members: readonly MemberCapture[], deps: OnlineDeps) {
     this.#members = members.filter(({ canRun }) => canRun);
     this.#backups = this.#members
       .filter(({ online }) => online === 'Backup')
-      .map((member) => ({ member, last: [], added: [], state: 'new' }));
+      .map((member) => ({ member, last: [], logged: [], added: [], state: 'new' }));
     this.#deps = deps;
   }
 
@@ -75,9 +105,9 @@ export class OnlineBackups {
   /**
    * The pass before hooks, flushes and locks. It copies the data of a backup unless one of those concerns its PVCs.
    * @param hooked the PVCs that the user's hooks may write to
-   * @param signal its abort ends the backups, also after this call
+   * @param signal its abort ends the backups, also after this call, unless they have been kept
    */
-  firstPass(
+  async firstPass(
     claims: readonly string[],
     hooked: readonly string[],
     copy: CopyParts,
@@ -85,7 +115,31 @@ export class OnlineBackups {
   ): Promise<Copies> {
     const isFree = (claim: string): boolean => !hooked.includes(claim) && this.#membersOn(claim).length === 1;
     const early = this.#backupsWithin(claims.filter(isFree));
-    return this.#copyData(early, new Map(claims.map((claim) => [claim, {}])), copy, signal);
+    await allEnded(early.map((backup) => this.#resume(backup, copy, signal)));
+    const rest = new Map(claims.filter((claim) => !this.hasBase(claim)).map((claim) => [claim, {}]));
+    const resumed = [...this.#bases].filter(([claim]) => claims.includes(claim));
+    const fresh = early.filter(({ state }) => state === 'new');
+    return new Map([...resumed, ...(await this.#copyData(fresh, rest, copy, signal, this.#deps.kept))]);
+  }
+
+  /** Continues the member's kept backup, or ends it, so that a new one starts. */
+  async #resume(backup: Backup, copy: CopyParts, signal: AbortSignal): Promise<void> {
+    const kept = this.#deps.kept?.byMember.get(this.#keyOf(backup));
+    if (kept?.origin === undefined) return;
+    const { bases, ...earlier } = kept;
+    const hold = await this.#hold(backup, 'Watch', signal);
+    const watch = typeof hold === 'string' ? undefined : hold;
+    const size = sumOf([...bases.values()], (base) => base?.bytes ?? 0);
+    const age = between(kept.origin.at, this.#deps.clock.tick());
+    const bytes = bytesToReplay({ ...kept.origin, age, bytes: size }, parseLogMark(watch?.lines ?? []));
+    const parts = backup.member.database.claims.map(
+      (claim) => [claim, basePart(claim, [kept], { base: bases.get(claim), bytes })] as const,
+    );
+    const copies = bytes === undefined ? [] : [...(await copy(new Map(parts)))];
+    if (copies.length === 0 || copies.some(([, one]) => typeof one === 'string'))
+      return void (await Promise.all([watch?.release(), kept.log?.release()]));
+    Object.assign(backup, earlier, { watch });
+    for (const [claim, base] of copies) this.#bases.set(claim, base);
   }
 
   /** Returns the final copies, and records in each member whether they are consistent. */
@@ -93,13 +147,11 @@ export class OnlineBackups {
     const backups = this.#backupsWithin(claims);
     const ordinary = claims.filter((claim) => !backups.some((backup) => isOn(backup, claim)));
     try {
-      // Every copy has cleaned up before an error of one is thrown.
       const passes = [copy(this.#wholeParts(ordinary)), this.#complete(backups, copy, signal)];
-      await Promise.allSettled(passes);
-      return new Map((await Promise.all(passes)).flatMap((copies) => [...copies]));
+      return new Map((await allEnded(passes)).flatMap((copies) => [...copies]));
     } finally {
       const ended = this.#backups.filter((backup) => claims.some((claim) => isOn(backup, claim)));
-      await Promise.all(ended.map((backup) => end(backup, backup.log)));
+      await Promise.all(ended.map((backup) => this.#endOrKeep(backup)));
     }
   }
 
@@ -116,9 +168,29 @@ export class OnlineBackups {
       for (const [claim, result] of await copy(new Map(parts)))
         copies.set(claim, datedAs(copies.get(claim), result));
     }
-    await Promise.all(backups.map((backup) => end(backup, backup.log)));
+    await Promise.all(backups.map((backup) => this.#endOrKeep(backup)));
     for (const { member, state } of backups) member.isGuarded = state === 'started';
     return copies;
+  }
+
+  /** Idempotent. */
+  async #endOrKeep(backup: Backup): Promise<void> {
+    await end(backup, backup.watch);
+    if (backup.watch === undefined || backup.state === 'failed') return void (await end(backup, backup.log));
+    const [{ member, ...session }, key, { kept, clock }] = [backup, this.#keyOf(backup), this.#deps];
+    const [{ log, detach, origin }, mark] = [session, parseLogMark(backup.watch.lines)];
+    const bases = new Map(member.database.claims.map((claim) => [claim, resticOf(this.#bases.get(claim))]));
+    const isReusable = backup.logged.every(({ claim }) => bases.get(claim)?.replay !== undefined);
+    // The watch has confirmed that the log lasted, however it ends now.
+    if (!log || !detach || !kept || !mark || !isReusable) return void (await log?.release());
+    if (origin === undefined)
+      void log.ended.then(() => kept.byMember.get(key)?.log === log && kept.byMember.delete(key));
+    kept.byMember.set(key, { ...session, bases, origin: origin ?? { mark, at: clock.tick() } });
+    detach();
+  }
+
+  #keyOf({ member }: Backup): string {
+    return [this.#deps.cluster.name, ...member.database.claims].join(' ');
   }
 
   async #copyData(
@@ -126,13 +198,13 @@ export class OnlineBackups {
     parts: ReadonlyMap<string, OnlinePart>,
     copy: CopyParts,
     signal: AbortSignal,
+    kept?: KeptBackups,
   ): Promise<Copies> {
     try {
-      await inParallel(backups, EXEC_CONCURRENCY, (backup) => this.#start(backup, signal));
-      const withoutLogs = [...parts].map(([claim, part]) => {
-        const omit = lastPathsOn(claim, backups).filter((path) => path !== '');
-        return [claim, { ...part, omit }] as const;
-      });
+      await inParallel(backups, EXEC_CONCURRENCY, (backup) => this.#start(backup, kept, signal));
+      const withoutLogs = [...parts].map(
+        ([claim, part]) => [claim, { ...part, ...basePart(claim, backups) }] as const,
+      );
       const copies = await copy(new Map(withoutLogs));
       for (const [claim, base] of copies) {
         if (claimsOf(backups).includes(claim)) this.#bases.set(claim, base);
@@ -145,45 +217,51 @@ export class OnlineBackups {
     }
   }
 
-  async #start(backup: Backup, signal: AbortSignal): Promise<void> {
-    const { database } = backup.member;
-    const hold = async (mode: 'Log' | 'Files'): Promise<Hold | undefined> => {
-      const request = {
-        command: commandFor('backup', { ...database, mode }) ?? [],
-        timeout: millis(Math.max(scriptTimeout(database.profile), mode === 'Files' ? START_TIMEOUT : 0)),
-        maxDuration: BACKUP_LIMIT,
-        remedy: 'use storage with snapshots',
-      };
-      const started = await startHold(database.target, request, this.#deps, signal);
+  #hold({ member: { database } }: Backup, mode: ScriptInput['mode'], signal: AbortSignal) {
+    const request = {
+      command: commandFor('backup', { ...database, mode }) ?? [],
+      timeout: millis(Math.max(scriptTimeout(database.profile), mode === 'Files' ? START_TIMEOUT : 0)),
+      maxDuration: BACKUP_LIMIT,
+      remedy: 'use storage with snapshots',
+    };
+    return startHold(database.target, request, this.#deps, signal);
+  }
+
+  async #start(backup: Backup, kept: KeptBackups | undefined, signal: AbortSignal): Promise<void> {
+    const hold = async (mode: ScriptInput['mode'], until = signal): Promise<Hold | undefined> => {
+      if (backup.state === 'failed') return undefined;
+      const started = await this.#hold(backup, mode, until);
       if (typeof started !== 'string') return started;
       fail(backup, started);
       return undefined;
     };
     backup.state = 'started';
-    backup.log = await hold('Log');
-    backup.last = parseLastPaths(backup.log?.lines ?? []).flatMap((path) => locateIn(backup, path));
-    backup.data = backup.log && (await hold('Files'));
+    const capture = new AbortController();
+    backup.detach = kept && linkAbort(signal, capture);
+    backup.log = await hold('Log', kept && AbortSignal.any([capture.signal, kept.process]));
+    const [lines, { database }] = [backup.log?.lines ?? [], backup.member];
+    backup.last = parsePaths('last', lines).flatMap((path) => locateIn(backup, path));
+    const logged = parsePaths('logged', lines).flatMap((path) => locate(path, database) ?? []);
+    backup.logged = logged.filter(({ claim }) => isOn(backup, claim));
+    if (backup.logged.length > 0) backup.watch = await hold('Watch');
+    backup.data = await hold('Files');
   }
 
   /** Returns undefined if the PVC needs no further pass. */
   #remainder(claim: string): OnlinePart | undefined {
-    const base = this.#bases.get(claim);
-    if (typeof base !== 'object' || base.restic === undefined) return undefined;
+    const base = resticOf(this.#bases.get(claim));
+    if (base === undefined) return undefined;
     const backups = this.#backups.filter((backup) => isOn(backup, claim));
-    const paths = lastPathsOn(claim, backups);
+    const paths = pathsOn(claim, backups, 'last');
     const hasFailed = backups.some(({ state }) => state === 'failed');
     for (const backup of backups)
       if (hasFailed && backup.state !== 'failed') fail(backup, 'that of another database on its PVC failed');
     if (hasFailed || paths.includes('')) return this.#wholePart(claim);
-    const files = backups.flatMap(({ added }) => added).filter((file) => file.claim === claim);
+    const files = backups
+      .flatMap((one) => [...one.added, ...filesIn(one, one.watch?.lines ?? [])])
+      .filter((file) => file.claim === claim);
     if (paths.length + files.length === 0) return undefined;
-    return {
-      overlay: {
-        base: base.restic,
-        paths,
-        files: Object.fromEntries(files.map(({ path, text }) => [path, text])),
-      },
-    };
+    return { overlay: { base, paths, files: Object.fromEntries(files.map((one) => [one.path, one.text])) } };
   }
 
   #wholeParts(claims: readonly string[]): ReadonlyMap<string, OnlinePart> {
@@ -232,8 +310,25 @@ const claimsOf = (backups: readonly Backup[]): readonly string[] => [
   ...new Set(backups.flatMap(({ member }) => member.database.claims)),
 ];
 
-const lastPathsOn = (claim: string, backups: readonly Backup[]): string[] =>
-  backups.flatMap(({ last }) => last.filter((one) => one.claim === claim).map(({ path }) => path));
+const resticOf = (copy?: PointVolume | string) => (typeof copy === 'object' ? copy.restic : undefined);
+
+type Paths = Pick<Backup, 'last' | 'logged'>;
+
+const pathsOn = (claim: string, backups: readonly Paths[], kind: keyof Paths): string[] =>
+  backups.flatMap((backup) => backup[kind].filter((one) => one.claim === claim).map(({ path }) => path));
+
+/** A PVC without logged paths is read again by every capture. */
+function basePart(claim: string, backups: readonly Paths[], from?: Continuation): OnlinePart {
+  const [last, paths] = [pathsOn(claim, backups, 'last'), pathsOn(claim, backups, 'logged')];
+  return {
+    omit: last.filter((path) => path !== ''),
+    ...(paths.length > 0 && { logged: { paths, ...from } }),
+  };
+}
+
+/** Every copy has cleaned up before an error of one is thrown. */
+const allEnded = <T>(copies: readonly Promise<T>[]): Promise<T[]> =>
+  Promise.allSettled(copies).then(() => Promise.all(copies));
 
 /** The PVC's other files are as old as the first part, and the next copy must read again what has changed since then. */
 const datedAs = (base: PointVolume | string | undefined, copy: PointVolume | string): PointVolume | string =>
@@ -243,7 +338,7 @@ const datedAs = (base: PointVolume | string | undefined, copy: PointVolume | str
 function fail(backup: Backup, problem: string): void {
   backup.state = 'failed';
   backup.member.problem = `script backup: ${problem}`;
-  void backup.log?.release();
+  for (const hold of [backup.watch, backup.log]) void hold?.release();
 }
 
 function locateIn(backup: Backup, path: string): readonly Location[] {
@@ -260,9 +355,11 @@ async function end(backup: Backup, hold: Hold | undefined): Promise<readonly str
   return lines;
 }
 
-async function endData(backup: Backup): Promise<void> {
-  const files = parseAddedFiles(await end(backup, backup.data));
-  backup.added = [...files].flatMap(([path, text]) =>
+const filesIn = (backup: Backup, lines: readonly string[]): Backup['added'] =>
+  [...parseAddedFiles(lines)].flatMap(([path, text]) =>
     locateIn(backup, path).map((location) => ({ ...location, text })),
   );
+
+async function endData(backup: Backup): Promise<void> {
+  backup.added = filesIn(backup, await end(backup, backup.data));
 }

@@ -1,14 +1,14 @@
 /**
  * Decodes the files of a restic repository, as "References" in restic's manual specifies them. restic itself reads only
  * the current objects of a bucket, so it cannot tell which earlier versions a snapshot needs. Nor can it write a key
- * file with a chosen cost. Pure.
+ * file with a chosen cost, or give a snapshot a second ID without an exclusive lock. Pure.
  */
-import { createCipheriv, createDecipheriv, hkdfSync, scrypt, scryptSync } from 'node:crypto';
+import { createCipheriv, createDecipheriv, createHmac, hkdfSync, scrypt, scryptSync } from 'node:crypto';
 import { zstdDecompressSync } from 'node:zlib';
 import { poly1305 } from '@noble/ciphers/_poly1305.js';
 import { z } from 'zod';
 import { numberAt } from '../../api/fields.ts';
-import { KEY_HINT } from '../../domain/data/mover/repository.ts';
+import { KEY_HINT, POINT_TAG } from '../../domain/data/mover/repository.ts';
 import { sha256 } from '../objects/digest.ts';
 import { parseJson } from './record-file.ts';
 
@@ -35,6 +35,8 @@ export interface RepositoryReader {
   index(file: Uint8Array): readonly { readonly id: string; readonly blobs: readonly Blob[] }[] | undefined;
   snapshot(file: Uint8Array): References | undefined;
   tree(pack: Uint8Array, blob: Blob): References | undefined;
+  /** Another snapshot file with the same files, which belongs to this recovery point. */
+  retagged(file: Uint8Array, point: string): Uint8Array | undefined;
 }
 
 export type OpenRepository = (
@@ -61,7 +63,7 @@ const masterSchema = z.object({ encrypt: keyOf(32), mac: z.object({ k: keyOf(16)
 const indexSchema = z.object({
   packs: z.array(z.object({ id: z.string(), blobs: z.array(blob) })).nullable(),
 });
-const snapshotSchema = z.object({ tree: z.string() });
+const snapshotSchema = z.looseObject({ tree: z.string(), tags: z.array(z.string()).nullish() });
 const treeSchema = z.object({
   nodes: z
     .array(z.object({ subtree: z.string().nullish(), content: z.array(z.string()).nullish() }))
@@ -90,6 +92,16 @@ export const openRepository: OpenRepository = (keyFile, password) => {
     snapshot: (body) => {
       const { data } = snapshotSchema.safeParse(document(body));
       return data && { trees: [data.tree], data: [] };
+    },
+    retagged: (body, point) => {
+      const { data } = snapshotSchema.safeParse(document(body));
+      if (data === undefined) return undefined;
+      const tags = data.tags?.map((tag) => (tag.startsWith(POINT_TAG) ? POINT_TAG + point : tag));
+      // Its summary would make a prune expect that the data is freed with it.
+      const plain = Buffer.from(JSON.stringify({ ...data, tags, parent: sha256(body), summary: undefined }));
+      // Only an equal text gets the same nonce.
+      const nonceKey = Buffer.from(hkdfSync('sha256', key, '', 'antipode.dev/restic-nonce/v1', 32));
+      return encrypt(plain, createHmac('sha256', nonceKey).update(plain).digest().subarray(0, 16), key);
     },
     tree: (pack, { offset, length, uncompressed_length }) => {
       const plain = decrypt(pack.subarray(offset, offset + length), key);
@@ -155,9 +167,7 @@ export const cheapKeyFor: CheapKeyFor = async (keyFile, password) => {
   // A repeated attempt writes the same file, and no other text is ever encrypted with this salt and nonce.
   const derived = Buffer.from(hkdfSync('sha256', master, password, 'antipode.dev/restic-key/v1', 80));
   const [salt, nonce] = [derived.subarray(0, 64), derived.subarray(64)];
-  const key = scryptSync(password, salt, 64, CHEAP);
-  const text = createCipheriv('aes-256-ctr', key.subarray(0, 32), nonce).update(master);
-  const data = Buffer.concat([nonce, text, macOf(text, nonce, key)]).toString('base64');
+  const data = encrypt(master, nonce, scryptSync(password, salt, 64, CHEAP)).toString('base64');
   const fields = { username: 'antipode', kdf: 'scrypt', ...CHEAP, salt: salt.toString('base64'), data };
   for (let attempt = 0; ; attempt += 1) {
     const body = JSON.stringify({ hostname: String(attempt), ...fields });
@@ -168,6 +178,11 @@ export const cheapKeyFor: CheapKeyFor = async (keyFile, password) => {
 /** A pack has its blobs, an encrypted header with an entry for each, and the header's length. */
 export const packBytes = (blobs: readonly Blob[]): number =>
   blobs.reduce((sum, { length, uncompressed_length }) => sum + length + (uncompressed_length ? 41 : 37), 36);
+
+function encrypt(plain: Uint8Array, nonce: Uint8Array, key: Buffer): Buffer {
+  const text = createCipheriv('aes-256-ctr', key.subarray(0, 32), nonce).update(plain);
+  return Buffer.concat([nonce, text, macOf(text, nonce, key)]);
+}
 
 /** @param key 32 bytes for AES-256-CTR, then 16 each for the two keys of Poly1305-AES */
 function decrypt(body: Uint8Array, key: Buffer): Buffer | undefined {

@@ -49,6 +49,7 @@ export function planReading(
         volumes.minSnapshotInterval ? '' : (surveyed.properties.minSnapshotInterval ?? ''),
       ),
       files: known.get(claim)?.restic?.sample?.files,
+      bytes: known.get(claim)?.restic?.bytes,
     }));
   const facts = { databases, spec, hasHooks: hasCaptureHooks(hooks), last, failure: directFailure, now };
   const state = chooseReading({ ...facts, pvcs: regions.isSourceFenced === true ? [] : pvcs });

@@ -7,6 +7,7 @@ import { objectKey } from '../../api/object.ts';
 import type { MethodName } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { type Clock, type Millis, parseDuration, type Tick } from '../../domain/base/time.ts';
 import type { PvcCopy } from '../../domain/data/databases/copy-plan.ts';
+import { keepsLogs } from '../../domain/data/databases/online-backup.ts';
 import { carriedForward, type LastCopies, shortWaits } from '../../domain/data/volumes/carry-forward.ts';
 import { METHOD_TRAITS } from '../../domain/data/volumes/methods.ts';
 import { snapshotTimeoutOf } from '../../domain/data/volumes/snapshots.ts';
@@ -224,7 +225,7 @@ function searchDatabases(
 async function planDatabases(
   choices: Choices,
   databases: readonly Database[],
-  request: Request & { readonly clock: Clock },
+  request: Request & Pick<VolumeDeps, 'clock' | 'mover'>,
   signal: AbortSignal,
 ): Promise<DatabaseCapture> {
   const { regions, clock, previous = [] } = request;
@@ -256,5 +257,6 @@ async function planDatabases(
       const copy = copies.get(claim);
       if (copy !== undefined) copies.set(claim, { ...copy, snapshotGroup: `${namespace}/${name}` });
     }
-  return new DatabaseCapture(databases, copies, { cluster: regions.source, clock }, previous);
+  const kept = keepsLogs(request.spec) ? request.mover.kept : undefined;
+  return new DatabaseCapture(databases, copies, { cluster: regions.source, clock, kept }, previous);
 }

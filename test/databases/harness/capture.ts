@@ -9,10 +9,10 @@ import {
   type ScriptInput,
   scriptTimeout,
 } from '../../../src/domain/data/databases/profiles.ts';
-import type { PointVolume } from '../../../src/domain/objects/point-format/point.ts';
+import type { PointVolume, ResticCopy } from '../../../src/domain/objects/point-format/point.ts';
 import { DatabaseCapture } from '../../../src/replication/databases/database-capture.ts';
 import { findDatabases } from '../../../src/replication/databases/find-databases.ts';
-import type { CopyParts } from '../../../src/replication/databases/online-backup.ts';
+import type { CopyParts, KeptBackups } from '../../../src/replication/databases/online-backup.ts';
 import { systemClock } from '../../../src/system/clock.ts';
 import type { Cluster } from '../../../src/system/kube/cluster.ts';
 import { never } from '../../support/hooks/region.ts';
@@ -31,6 +31,8 @@ export interface CaptureOptions {
   /** Replaces the snapshot, the file copy, or each pass of the mover. */
   readonly copy?: (member: Container) => Promise<Volumes>;
   readonly cluster?: Cluster;
+  /** Lets a backup's log outlast the capture, as in the operator. */
+  readonly kept?: KeptBackups;
   /** An abort is like a kill of the operator: the connections close, and nothing is cleaned up. */
   readonly signal?: AbortSignal;
 }
@@ -56,7 +58,11 @@ export async function capture(members: readonly Container[], options: CaptureOpt
   const methods: PvcCopies = new Map(
     claims.map((claim) => [claim, { stage, isAtomic, needsNoLock: false, isReadByMover: !isAtomic }]),
   );
-  const run = new DatabaseCapture(found.databases, methods, { cluster, clock: systemClock });
+  const run = new DatabaseCapture(found.databases, methods, {
+    cluster,
+    clock: systemClock,
+    kept: options.kept,
+  });
   const online = found.databases.flatMap((one) =>
     !isAtomic && onlineMethodOf(one, methods) !== undefined ? one.claims : [],
   );
@@ -87,7 +93,13 @@ export async function capture(members: readonly Container[], options: CaptureOpt
     Object.fromEntries(member.claims.map(({ key, path }) => [path, folders.get(key) ?? ''])),
   );
   const volumes = claims.map((claim) =>
-    run.describe({ claim, strategy: 'Mover', reason: '', consistency: isAtomic ? 'Crash' : 'None' }),
+    run.describe({
+      claim,
+      strategy: 'Mover',
+      reason: '',
+      consistency: isAtomic ? 'Crash' : 'None',
+      restic: mover.newest.get(claim),
+    }),
   );
   const problems = volumes.flatMap(({ databases = [] }) => databases.flatMap(({ problem }) => problem ?? []));
   return {
@@ -101,8 +113,9 @@ export async function capture(members: readonly Container[], options: CaptureOpt
 function moverFor(members: readonly Container[], options: CaptureOptions) {
   let { mover } = options;
   const fills = new Map<string, () => Promise<string>>();
+  const newest = new Map<string, ResticCopy>();
   const copy: CopyParts = async (parts) => {
-    const copies = new Map<string, PointVolume>();
+    const copies = new Map<string, PointVolume | string>();
     for (const member of members)
       for (const { key, path } of member.claims.filter((claim) => parts.has(claim.key))) {
         const part = parts.get(key) ?? {};
@@ -114,12 +127,14 @@ function moverFor(members: readonly Container[], options: CaptureOptions) {
         const own = mover ?? new LocalMover(member.site);
         mover = own;
         const restic = await own.backUp(key, member.volumes[path] ?? '', part);
-        copies.set(key, { claim: key, strategy: 'Mover', reason: '', restic });
+        copies.set(key, restic ? { claim: key, strategy: 'Mover', reason: '', restic } : 'it has changed');
+        if (restic === undefined) continue;
+        newest.set(key, restic);
         fills.set(key, () => own.refresh(restic));
       }
     return copies;
   };
-  return { copy, fills };
+  return { copy, fills, newest };
 }
 
 function builtIn(name: string): DatabaseProfile {

@@ -1,19 +1,29 @@
 /** Runs the real mover and restic on a container's volumes. Each PVC has a repository and a pre-filled volume. */
+import { execFileSync } from 'node:child_process';
 import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
-import { pathWithRestic, startMover } from '../../../hack/harness/mover-process.ts';
+import { PASSWORD, pathWithRestic, startMover } from '../../../hack/harness/mover-process.ts';
 import { instant, toRfc3339 } from '../../../src/domain/base/time.ts';
 import { withOverlay } from '../../../src/domain/data/databases/online-backup.ts';
+import { KEY_HINT, REPOSITORIES, snapshotsOf } from '../../../src/domain/data/mover/repository.ts';
 import type { MoverResult } from '../../../src/domain/data/mover/task.ts';
 import type { ResticCopy } from '../../../src/domain/objects/point-format/point.ts';
 import type { OnlinePart } from '../../../src/replication/databases/online-backup.ts';
+import { cheapKeyFor, openRepository } from '../../../src/replication/points/restic-format.ts';
 import { type EarlierCopy, fileOperation } from '../../../src/replication/volumes/mover/backup/backup.ts';
+import { retagSnapshot, surveyRepository } from '../../../src/replication/volumes/mover/repository/survey.ts';
+import { createSlots } from '../../../src/system/runtime/slots.ts';
+import { never } from '../../support/hooks/region.ts';
+import { silent } from '../../support/silent-log.ts';
+import { directoryStore } from '../../support/store/directory-store.ts';
 import type { ContainerHost } from './container.ts';
 
 const entryPoint = join(import.meta.dirname, '../../../src/mover-pod/main.ts');
 const READ_ONLY = ['unshare', '-m', 'sh', '-c', 'mount --bind -o ro volume/ volume/ && exec "$0" "$1"'];
 
 export class LocalMover {
+  /** The recovery point that the next copies belong to. */
+  point = 'p';
   readonly #site: ContainerHost;
   readonly #home: string;
   readonly #filled = new Map<string, EarlierCopy & { readonly volume: string }>();
@@ -32,14 +42,15 @@ export class LocalMover {
     const place = {
       path: await pathWithRestic(),
       home: this.#home,
-      repository: join(this.#home, claim),
+      repository: join(this.#home, REPOSITORIES, claim),
       entryPoint,
     };
     const wrapper = operation.kind.startsWith('Restore') ? [] : READ_ONLY;
     return startMover(place, operation, { volume, wrapper }).result();
   }
 
-  async backUp(claim: string, volume: string, part: OnlinePart): Promise<ResticCopy> {
+  /** @returns undefined if the base in `part` cannot serve again */
+  async backUp(claim: string, volume: string, part: OnlinePart): Promise<ResticCopy | undefined> {
     const now = instant(Date.now());
     const request = {
       ...part,
@@ -49,15 +60,45 @@ export class LocalMover {
       isFullRead: false,
     };
     const result = await this.run(
-      { ...fileOperation(request, now), point: 'p', owner: 'o', endedHosts: [] },
+      { ...fileOperation(request, now), point: this.point, owner: 'o', endedHosts: [] },
       volume,
       claim,
     );
+    if (result.kind === 'Differs') return undefined;
     if (result.kind !== 'BackedUp') throw new Error(JSON.stringify(result));
     part.onSqlite?.(result.sqlite);
-    return part.overlay === undefined
-      ? { ...result, repository: claim, key: '', fullReadAt: toRfc3339(now) }
-      : withOverlay(part.overlay, result, 0);
+    if (part.overlay !== undefined) return withOverlay(part.overlay, result, 0);
+    const [store, format] = [directoryStore(this.#home), { openRepository, cheapKeyFor }];
+    const access = {
+      connection: () => ({ url: '', password: PASSWORD }),
+      mover: { store, format, slots: createSlots(), log: silent },
+    };
+    const survey = await surveyRepository({ repository: claim }, access, never);
+    const [base, digest] = [part.logged?.base, result.unloggedDigest];
+    const replay = digest === undefined ? undefined : { digest, since: now, bytes: 0 };
+    if (base === undefined)
+      return { ...result, replay, repository: claim, key: '', fullReadAt: toRfc3339(now) };
+    const snapshot = await retagSnapshot(base, { ...survey, store, point: this.point }, never);
+    const longer = base.replay && { ...base.replay, bytes: part.logged?.bytes ?? 0 };
+    return snapshot === undefined ? undefined : { ...base, snapshot, replay: longer, bytesUploaded: 0 };
+  }
+
+  /** Runs restic without the mover. */
+  async restic(claim: string, ...args: readonly string[]): Promise<string> {
+    const env = {
+      PATH: await pathWithRestic(),
+      RESTIC_REPOSITORY: join(this.#home, REPOSITORIES, claim),
+      RESTIC_PASSWORD: PASSWORD,
+      RESTIC_KEY_HINT: KEY_HINT,
+    };
+    return execFileSync('restic', ['--no-cache', ...args], { env, encoding: 'utf8' });
+  }
+
+  /** Restores a copy into a new volume, as the manual does it without Antipode. @returns its folder */
+  async restoreWithRestic(copy: ResticCopy): Promise<string> {
+    const volume = this.#site.volume();
+    for (const id of snapshotsOf(copy)) await this.restic(copy.repository, 'restore', id, '--target', volume);
+    return volume;
   }
 
   /** Refreshes the pre-filled volume. @returns its folder */

@@ -181,6 +181,7 @@ export const scenarioStatus: Whole<Omit<DRScenarioStatus, 'acceptedSpec'>> &
       excludedPaths: ['cache'],
       blocks: 'Tracked',
       copyMillis: 4000,
+      replayBytes: 1024,
       bytesUploaded: 4096,
       repositoryBytes: 2 ** 30,
       measuredAt: '2026-01-01T00:00:00Z',

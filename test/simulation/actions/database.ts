@@ -21,13 +21,24 @@ export const DATABASE_ACTIONS: Actions = {
         ),
   },
   'fail-backups': {
-    weight: ({ backups }) => (backups === 'online' ? 10 : 0),
+    weight: ({ backups }) => (backups === 'locked' ? 0 : 10),
     choices: ({ faults }) =>
       ['refused', 'killed'].flatMap((how) =>
         [40, 400].flatMap((seconds) =>
           choice(`${how} ${seconds}s`, () => faults.begin(`backups ${how}`, seconds)),
         ),
       ),
+  },
+  /** The slots are dropped. With `silently`, their sessions stay, as behind a dead connection. */
+  'lose-log': {
+    weight: ({ backups }) => (backups === 'logged' ? 10 : 0),
+    choices: ({ database }) => [
+      ...['openly', 'silently'].flatMap((how) => choice(how, () => database.loseLogs(how === 'silently'))),
+      ...choice('in a capture', () => {
+        database.losesLogsInCapture = true;
+        return () => !database.losesLogsInCapture;
+      }),
+    ],
   },
   /** Only for stored sequences: the model's members cannot start in another region without their profile. */
   'deny-exec': {

@@ -2,7 +2,7 @@
  * The model of src/mover-pod/backup.ts. Modelled files have no inode or ctime, so a restored volume counts as unchanged
  * where restic would read it again.
  */
-import type { BackupOperation } from '../../../src/domain/data/mover/task.ts';
+import type { BackupOperation, OverlayOperation } from '../../../src/domain/data/mover/task.ts';
 import { Sweeper } from '../../../src/mover-pod/sweep.ts';
 import type { Disk, DiskFile, Files } from './disk.ts';
 import { fingerprintOf, looksUnchanged, sampleOf, sizeOf, walk } from './files.ts';
@@ -77,6 +77,41 @@ export function* backUp(operation: BackupOperation, disk: Disk, restic: Restic):
     discard: parent?.temporary ?? [],
     ...(isUnchanged && { isUnchanged }),
   };
+}
+
+/** The model of src/mover-pod/logged.ts. */
+export function* unlessOnlyLogged(
+  { logged, exclude = [], integrity }: BackupOperation,
+  disk: Disk,
+  restic: Restic,
+  copy: Stages,
+): Stages {
+  if (logged === undefined) return yield* copy;
+  const unloggedDigest = digestOf([...walk(disk.files, [...exclude, ...logged.paths])]);
+  if (logged.base === undefined) {
+    const result = yield* copy;
+    return result.kind === 'BackedUp' ? { ...result, unloggedDigest } : result;
+  }
+  const { snapshot, digest } = logged.base;
+  yield integrity === 'Check' ? 'read' : 'nothing';
+  if (integrity === 'Repair' || digest !== unloggedDigest) return { kind: 'Differs' };
+  const problem = integrity === 'Check' ? findMissingPacks(restic) : undefined;
+  return problem ?? { kind: 'BackedUp', snapshot, bytes: 0, bytesUploaded: 0, wasFullRead: false };
+}
+
+/** The model of src/mover-pod/overlay.ts, for single files of the volume. */
+export function* saveOverlay(operation: OverlayOperation, disk: Disk, restic: Restic): Stages {
+  const { point, owner, base, paths } = operation;
+  const files = new Map([...disk.files].filter(([path]) => paths.includes(path)));
+  yield 'write';
+  restic.open();
+  restic.lock('backup', operation);
+  const [time, upload] = [restic.now, restic.upload(files, '')];
+
+  yield 'write';
+  const snapshot = restic.commit(upload, { point, owner, time, overlayOf: base });
+  const [bytes, { bytesUploaded }] = [sizeOf(files.values()), upload];
+  return { kind: 'BackedUp', snapshot, root: ROOT, bytes, bytesUploaded, wasFullRead: true };
 }
 
 /** What a dry run shows. It reads the listing, but no file content. */

@@ -17,7 +17,7 @@ import { MoverError } from '../../../src/mover-pod/error.ts';
 import type { Dice } from '../kernel/random.ts';
 import { NotModelled, type Scheduler } from '../kernel/scheduler.ts';
 import type { Container, Program } from '../kubernetes/program.ts';
-import { backUp } from './backup.ts';
+import { backUp, saveOverlay, unlessOnlyLogged } from './backup.ts';
 import type { Bucket } from './bucket.ts';
 import type { Disk } from './disk.ts';
 import { checkSlice, prune, repairAround } from './maintenance.ts';
@@ -31,7 +31,12 @@ export interface MoverDeps {
   readonly dice: Dice;
   /** Adds a line to the timeline. */
   readonly note: (text: string) => void;
-  readonly onCopy?: (disk: Disk, snapshot: string, startedAt: number) => void;
+  readonly onCopy?: (
+    disk: Disk,
+    snapshot: string,
+    startedAt: number,
+    operation: MoverTask['operation'],
+  ) => void;
   /** Called when a waiting mover starts, gets a task or ends one. */
   readonly onWaiting?: (container: Container, isIdle: boolean, task: unknown) => void;
 }
@@ -108,7 +113,8 @@ function startTask(
   ];
   const end = (result: MoverResult): void => {
     if (!bucket.isDown) restic.unlock();
-    if (result.kind === 'BackedUp' && disk !== undefined) deps.onCopy?.(disk, result.snapshot, startedAt);
+    if (result.kind === 'BackedUp' && disk !== undefined)
+      deps.onCopy?.(disk, result.snapshot, startedAt, task.operation);
     answer(result);
   };
   runStages(stagesOf(task, container, restic), timeoutOf(task), container, deps, end);
@@ -126,11 +132,15 @@ function* stagesOf({ operation, volumeIndex }: MoverTask, { disks }: Container, 
       yield 'nothing';
       return { kind: 'Checked' };
     case 'Backup': {
-      if (operation.integrity !== 'Repair')
-        return yield* backUp(operation, mounted(volumeMountOf(volumeIndex)), restic);
-      const copy = backUp({ ...operation, parent: undefined }, mounted(volumeMountOf(volumeIndex)), restic);
-      return yield* repairAround(copy, operation, restic);
+      const disk = mounted(volumeMountOf(volumeIndex));
+      const copy =
+        operation.integrity === 'Repair'
+          ? repairAround(backUp({ ...operation, parent: undefined }, disk, restic), operation, restic)
+          : backUp(operation, disk, restic);
+      return yield* unlessOnlyLogged(operation, disk, restic, copy);
     }
+    case 'BackupOverlay':
+      return yield* saveOverlay(operation, mounted(volumeMountOf(volumeIndex)), restic);
     case 'Restore':
     case 'Compare': {
       const seed = operation.hasSeed ? mounted(PATHS.seed) : undefined;
@@ -143,9 +153,8 @@ function* stagesOf({ operation, volumeIndex }: MoverTask, { disks }: Container, 
     case 'BackupBlocks':
     case 'RestoreBlocks':
       throw new NotModelled('block volumes');
-    case 'BackupOverlay':
     case 'CheckSqlite':
-      throw new NotModelled('database files');
+      throw new NotModelled('SQLite files');
   }
 }
 

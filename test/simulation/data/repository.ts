@@ -130,9 +130,10 @@ export interface StoredCopy {
   readonly files: Files;
   /** The right password restores all of it. */
   readonly isIntact: boolean;
+  readonly hasOverlay: boolean;
 }
 
-/** Every snapshot whose own object is intact, oldest first within a repository. It ignores `isDown`. */
+/** Every snapshot whose own object is intact, together with its overlay, oldest first within a repository. It ignores `isDown`. */
 export function storedCopies(bucket: Bucket): StoredCopy[] {
   const folders = new Set<string>();
   for (const key of bucket.objects.keys()) {
@@ -143,12 +144,24 @@ export function storedCopies(bucket: Bucket): StoredCopy[] {
     const repository = new Repository(bucket, folder);
     const canOpen = repository.read('config') !== undefined && repository.all('keys').length > 0;
     const readable = repository.readablePacks();
-    return repository
-      .all('snapshots')
+    const all = repository.all('snapshots').toSorted((a, b) => a.time - b.time);
+    const overlays = new Map(all.map((one) => [one.overlayOf, one]));
+    return all
+      .filter(({ overlayOf }) => overlayOf === undefined)
+      .map((base) => {
+        const overlay = overlays.get(base.id);
+        if (overlay === undefined) return base;
+        const [files, packs] = [
+          new Map([...base.files, ...overlay.files]),
+          [...base.packs, ...overlay.packs],
+        ];
+        return { ...base, time: overlay.time, files, packs };
+      })
       .toSorted((a, b) => a.time - b.time)
       .map(({ id, point, files, packs }) => ({
         repository: folder.slice(folder.indexOf(REPOSITORIES) + REPOSITORIES.length),
         snapshot: id,
+        hasOverlay: overlays.has(id),
         point,
         files,
         isIntact: canOpen && packs.every((pack) => readable.has(pack)),
@@ -192,6 +205,12 @@ export const openRepository: OpenRepository = (keyFile, password) => {
       return isOf('snapshots', snapshot) ? { trees: [], data: snapshot.packs } : undefined;
     },
     tree: () => undefined,
+    retagged: (file, point) => {
+      const snapshot = parse(file);
+      return isOf('snapshots', snapshot)
+        ? Buffer.from(JSON.stringify({ ...snapshot, point, files: [...snapshot.files] }))
+        : undefined;
+    },
   };
 };
 

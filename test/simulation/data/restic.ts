@@ -135,7 +135,7 @@ export class Restic {
   /** Writes the index and the snapshot of an upload. @returns the snapshot's ID */
   commit(
     { files, tree, packs, added }: Upload,
-    { point, owner, time, replaces }: Pick<RecordOf<'snapshots'>, 'point' | 'owner' | 'time' | 'replaces'>,
+    { point, owner, time, replaces, overlayOf }: Omit<RecordOf<'snapshots'>, keyof Upload | 'kind' | 'nonce'>,
   ): string {
     const { repository } = this;
     const nonce = this.#caller.dice.next();
@@ -147,6 +147,7 @@ export class Restic {
       point,
       owner,
       replaces,
+      overlayOf,
       tree,
       packs,
       files: [...files],

@@ -1,5 +1,6 @@
 /** The model of src/mover-pod/restore.ts. A volume is never too small. */
 import { crc32 } from 'node:zlib';
+import { snapshotsOf } from '../../../src/domain/data/mover/repository.ts';
 import { failure, type RestoreOperation, type Slice } from '../../../src/domain/data/mover/task.ts';
 import { MoverError } from '../../../src/mover-pod/error.ts';
 import type { Disk, DiskFile, Files } from './disk.ts';
@@ -69,13 +70,13 @@ export function* restore(
   // An empty volume is seeded before the repository is opened.
   if (found !== undefined) {
     yield 'read';
-    const listed = list(snapshot, restic);
+    const listed = listWithOverlay(operation, restic);
     if (operation.needsTrial === true) tryDownload(listed, target.files, restic);
   }
   if (seed !== undefined) copySeed(walk(seed.files, serverFolders), target, restic.now);
 
   yield 'read';
-  const wanted = walk(list(snapshot, restic), serverFolders);
+  const wanted = walk(listWithOverlay(operation, restic), serverFolders);
   const canTrustTimestamps = applyDiff(operation, wanted, target, restic) && reread?.count !== 1;
   if (canTrustTimestamps && reread !== undefined)
     target.mark((path) => crc32(`/${path}`) % reread.count === reread.index);
@@ -126,6 +127,10 @@ function tryDownload(wanted: Files, present: Files, restic: Restic): void {
   });
   if (downloadable(needed, restic).length < needed.length) throw damage('a pack is missing or damaged');
 }
+
+/** @throws MoverError */
+const listWithOverlay = (operation: RestoreOperation, restic: Restic): Files =>
+  new Map(snapshotsOf(operation).flatMap((id) => [...list(id, restic)]));
 
 /** @throws MoverError */
 function list(wanted: string, restic: Restic): Files {

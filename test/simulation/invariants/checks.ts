@@ -47,6 +47,8 @@ export const CHECKS = {
   'restarted-after-move': 'Production comes first',
   'lock-stays': 'Databases work',
   'snapshot-given-up': 'Databases work',
+  'log-has-gap': 'Databases work',
+  'base-not-reused': 'Databases work',
   'started-too-early': 'Moves keep their order',
   'switched-too-early': 'Moves keep their order',
   'last-write-lost': 'Moves keep their order',

@@ -87,7 +87,8 @@ export async function readHistory(
 ): Promise<boolean> {
   const [application, { name }] = [applicationOf(scenario), point.metadata];
   const copies = world.verifiedPoints.get(name)?.snapshots.length === 0 ? [] : storedCopies(world.bucket);
-  const copy = copies.find((one) => one.point === name && one.files.has(LEDGER));
+  // These commands do not show a database's log.
+  const copy = copies.find((one) => one.point === name && one.files.has(LEDGER) && !one.hasOverlay);
   if (application === undefined || (copy === undefined && command !== 'diff')) return false;
   const pvc = `${application}/${copy?.repository.split(`${application}.`).at(-1)?.split('--')[0]}`;
   const file = `ledger-${world.now}`;

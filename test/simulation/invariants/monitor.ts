@@ -41,7 +41,7 @@ import { watchRestores } from './restores.ts';
 import { watchRollbacks } from './rollback-writes.ts';
 import { watchReleases } from './rollouts.ts';
 import { checkReportedLoss, checkShownLosses } from './shown-loss.ts';
-import { watchMethods } from './slow-snapshots.ts';
+import { watchLogs, watchMethods } from './slow-snapshots.ts';
 import { checkStaleness } from './staleness.ts';
 import { checkStandby } from './standby.ts';
 import { Stopwatch } from './stopwatch.ts';
@@ -184,6 +184,7 @@ export function monitor(world: World): Stopwatch {
     checkMove(world, execution, startedAt, stoppedAt);
   });
   if (world.setup.copies === 'snapshots') watchMethods(world);
+  if (world.setup.backups === 'logged') watchLogs(world);
   watchConsent(world);
   watchPointRemovals(world);
   watchEffects(world);

@@ -30,6 +30,24 @@ export function watchMethods(world: World): void {
   });
 }
 
+export function watchLogs(world: World): void {
+  world.objective.api.onChange(({ object }) => {
+    const volumes = object.kind === 'DRScenario' ? (object as Scenario).status?.volumes : undefined;
+    const cut = volumes?.find(({ snapshot = '' }) => world.database.withGap.has(snapshot));
+    if (volumes !== undefined)
+      world.judge('log-has-gap', cut && `the log of ${cut.claim} does not continue its base`);
+  });
+}
+
+/** For three minutes, points arrive, and none reads a database's data. */
+export async function expectOnlyLogs(world: World): Promise<void> {
+  const [{ bases }, since] = [world.database, world.now];
+  await world.wait(180);
+  const stale = scenarios(world).find((scenario) => !(newestPointAt(scenario) > since));
+  world.judge('base-not-reused', stale && `${keyOf(stale)} got no point`);
+  world.judge('base-not-reused', world.database.bases > bases && 'a new base was copied without a cause');
+}
+
 /** For ten minutes, every scenario is Protected, and its newest point is within the RPO. */
 export async function expectRpo(world: World): Promise<void> {
   let oldest = 0;

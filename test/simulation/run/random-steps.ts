@@ -110,7 +110,12 @@ export function randomSetup(seed: number): Setup {
       replicator: 'none',
       database: 'cluster',
     } satisfies Setup;
-    return random.pick<Setup>([slow, { ...database, backups: 'online' }, { ...database, rpo: '240' }]);
+    return random.pick<Setup>([
+      slow,
+      { ...database, backups: 'online' },
+      { ...database, backups: 'logged' },
+      { ...database, rpo: '240' },
+    ]);
   }
   if (seed % LONG >= FIRST_IDENTITY_SEED) return { ...setup, credentials: 'identity' };
   if (seed % LONG >= FIRST_STORAGE_SEED) {

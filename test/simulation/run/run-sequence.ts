@@ -7,7 +7,7 @@ import { expectNoLeaks } from '../invariants/leaks.ts';
 import { monitor } from '../invariants/monitor.ts';
 import { releaseExecutions } from '../invariants/on-call.ts';
 import { expectProtection, expectUnattended, troubledApplications } from '../invariants/protection.ts';
-import { expectRpo } from '../invariants/slow-snapshots.ts';
+import { expectOnlyLogs, expectRpo } from '../invariants/slow-snapshots.ts';
 import { NotModelled } from '../kernel/scheduler.ts';
 import { Refusal } from '../kubernetes/objects.ts';
 import { ADD_ON, hasAddOn, installAddOn } from '../world/add-on.ts';
@@ -84,6 +84,7 @@ const DIRECTIVES: Readonly<Record<string, Directive>> = {
       (movers.size === 0 || isHeld) && 'no mover has left with its application',
     );
   },
+  'expect-only-logs': expectOnlyLogs,
   'expect-copied': async (world) => {
     const uncopied = () =>
       scenarios(world).find(({ metadata: { name }, status }) => {

@@ -5,6 +5,7 @@
  * With `election=operator`, a restored replica starts as a second primary, as that of a Redis operator does.
  */
 import { DETECT_SCRIPT } from '../../../src/domain/data/databases/built-in.ts';
+import type { MoverTask } from '../../../src/domain/data/mover/task.ts';
 import type { Disk, Files } from '../data/disk.ts';
 import type { ModelCluster } from '../kubernetes/cluster.ts';
 import { admits, reachesApiServer } from '../kubernetes/network-policy.ts';
@@ -30,7 +31,7 @@ export const profileOf = ({ backups, election }: Setup) => ({
   name: 'ledger',
   match: { processes: ['ledgerd'] },
   ...Object.fromEntries(
-    SCRIPTS.filter((script) => script !== (backups === 'online' ? 'hold' : 'backup')).map((script) => [
+    SCRIPTS.filter((script) => script !== (backups === 'locked' ? 'backup' : 'hold')).map((script) => [
       script,
       textOf(script),
     ]),
@@ -40,6 +41,7 @@ export const profileOf = ({ backups, election }: Setup) => ({
 export const [PRIMARY, REPLICA] = ['web-0', 'web-1'];
 const TICK_MILLIS = 500;
 const PAUSE_MILLIS = 60_000;
+const LOG_IDLE_MILLIS = 20 * 60_000;
 const DONE = 0;
 const KILLED = 137;
 
@@ -56,6 +58,15 @@ export function deployDatabase({ api }: ModelCluster): void {
   });
 }
 
+/** Stands for a replication slot. */
+interface KeptLog {
+  readonly id: number;
+  usedAt: number;
+  /** Its member's data has been copied since it started. */
+  hasBase: boolean;
+  readonly end: () => void;
+}
+
 export interface Member {
   readonly region: ModelCluster;
   readonly container: Container;
@@ -66,6 +77,7 @@ export interface Member {
   readonly firstRow: string | undefined;
   /** The backups that are running, with the times at which they started. */
   readonly backups: Set<{ readonly since: number }>;
+  log?: KeptLog | undefined;
 }
 
 const rowOf = (files: Files): string | undefined => files.get(LEDGER)?.content;
@@ -73,8 +85,15 @@ const rowOf = (files: Files): string | undefined => files.get(LEDGER)?.content;
 export class ModelDatabase {
   /** The script of the next lock is killed before it can release it. */
   killsNextHold = false;
+  /** The logs are lost silently just after the next capture has found its own. */
+  losesLogsInCapture = false;
   /** The restic snapshots that were read from a running member without a backup. */
   readonly unguarded = new Set<string>();
+  /** The snapshots whose overlay was read after their log had been lost. */
+  readonly withGap = new Set<string>();
+  /** How often the data of a member with a kept log was copied. */
+  bases = 0;
+  #logs = 0;
   readonly #world: Surroundings;
   readonly #members = new Map<string, Member>();
   /** The row that each row was written after. Rows are unique, so this holds every history. */
@@ -123,12 +142,24 @@ export class ModelDatabase {
     return admits(api, { ...pod, metadata: { ...pod.metadata, uid: 'client', labels: {} } }, pod, PORT);
   }
 
-  noteCopy(disk: Disk, snapshot: string, startedAt: number): void {
+  noteCopy(disk: Disk, snapshot: string, startedAt: number, operation: MoverTask['operation']): void {
     const member = this.#world.regions
       .flatMap((region) => this.running(region))
       .find((one) => one.disk === disk);
     if (member !== undefined && ![...member.backups].some(({ since }) => since <= startedAt))
       this.unguarded.add(snapshot);
+    if (operation.kind === 'BackupOverlay' && member?.log?.hasBase !== true) this.withGap.add(operation.base);
+    if (member?.log === undefined || operation.kind !== 'Backup' || operation.logged?.base !== undefined)
+      return;
+    member.log.hasBase = true;
+    this.bases += 1;
+  }
+
+  loseLogs(isSilent: boolean): void {
+    for (const member of this.#members.values()) {
+      if (!isSilent) member.log?.end();
+      member.log = undefined;
+    }
   }
 
   /** The program of a member. */
@@ -244,7 +275,7 @@ export class ModelDatabase {
     command.exit(DONE);
   }
 
-  /** Its whole volume counts as its log, because the mover's overlays are not modelled. */
+  /** Unless `backups` is `logged`, its whole volume counts as its log. */
   #backUp(member: Member, command: Command): void {
     const backup = { since: this.#world.scheduler.now };
     const end = (code: number, ...lines: readonly string[]): void => {
@@ -254,9 +285,47 @@ export class ModelDatabase {
     };
     member.backups.add(backup);
     if (this.#world.faults.has('backups refused')) return end(1);
-    for (const line of [`last /${BUSY_VOLUME}`, 'antipode-held']) command.print(line);
-    command.onInput(() => member.container.after(0, () => end(DONE, 'antipode-released')));
-    if (this.#world.faults.has('backups killed')) member.container.after(TICK_MILLIS, () => end(KILLED));
+    const isLogged = this.#world.setup.backups === 'logged';
+    if (isLogged && command.arguments.includes('Log')) this.#keepLog(member, () => end(1));
+    const { log } = member;
+    if (isLogged && log === undefined) return end(1);
+    if (log !== undefined) log.usedAt = backup.since;
+    const paths = isLogged
+      ? [`last /${BUSY_VOLUME}/${LEDGER}`, `logged /${BUSY_VOLUME}/tables`, `log ${log?.id} 0`]
+      : [`last /${BUSY_VOLUME}`];
+    for (const line of [...paths, 'antipode-held']) command.print(line);
+    command.onInput(() =>
+      member.container.after(0, () => {
+        const isLost = member.log !== log;
+        if (!isLost && command.arguments.includes('Log')) member.log = undefined;
+        end(Number(isLost), 'antipode-released');
+      }),
+    );
+    if (this.losesLogsInCapture && command.arguments.includes('Watch')) {
+      this.losesLogsInCapture = false;
+      this.loseLogs(true);
+    }
+    if (!this.#world.faults.has('backups killed')) return;
+    member.container.after(TICK_MILLIS, () =>
+      command.arguments.includes('Log') && log ? log.end() : end(KILLED),
+    );
+  }
+
+  /** Like the profile of PostgreSQL, it replaces an earlier log, and ends when no copy needs it. */
+  #keepLog(member: Member, endScript: () => void): void {
+    const end = (): void => {
+      if (member.log === log) member.log = undefined;
+      endScript();
+    };
+    const log = { id: ++this.#logs, usedAt: this.#world.scheduler.now, hasBase: false, end };
+    const expire = (): void => {
+      const left = log.usedAt + LOG_IDLE_MILLIS - this.#world.scheduler.now;
+      if (left > 0) member.container.after(left, expire);
+      else end();
+    };
+    member.log?.end();
+    member.log = log;
+    expire();
   }
 
   /** Stands for the script together with profiles/hold.sh, whose first argument is the deadline. */

@@ -3697,7 +3697,7 @@ spec:
                         type: string
                         maxLength: 253
                       slowSnapshots:
-                        description: 'If snapshots are too slow: whether and why they are used.'
+                        description: 'If snapshots cost more: whether and why they are used.'
                         type: string
                         maxLength: 4096
                       snapshotLocation:

@@ -216,7 +216,7 @@ const failedOverResult = (region: string | undefined): RecoveryDryRun => ({
 });
 
 function predict(
-  { executions, regions }: ScenarioInputs,
+  { executions, regions, parsed }: ScenarioInputs,
   spec: DRScenarioSpec,
   graph: NonNullable<FeasibilityCache['graph']>,
   dryRun: RecoveryDryRun | undefined,
@@ -227,6 +227,7 @@ function predict(
   const predicted = forecast({
     ...graph,
     hostnames: hostnamesOf(spec),
+    volumes: parsed.status.volumes,
     attachments: dryRun?.kind === 'rehearsed' ? dryRun.attachments : undefined,
     // The other region's durations do not include the start of this one's nodes.
     durations: needsNewNodes ? own : withBorrowed(own, measuredDurations(journals, spec.source.region)),

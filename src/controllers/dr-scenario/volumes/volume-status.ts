@@ -185,6 +185,7 @@ function describe(volume: PointVolume, isMissing: boolean): VolumeStatus {
       ...(restic.excludedPaths && { excludedPaths: restic.excludedPaths.slice(0, MAX_LISTED_PATHS) }),
       ...(restic.blocks && { blocks: restic.blocks.untracked === undefined ? 'Tracked' : 'Compared' }),
       ...(restic.millis !== undefined && { copyMillis: restic.millis }),
+      ...(restic.replay && { replayBytes: restic.replay.bytes }),
       bytes: restic.bytes,
       bytesUploaded: restic.bytesUploaded,
       ...(restic.fullRead && { fullRead: restic.fullRead }),

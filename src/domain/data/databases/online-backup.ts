@@ -1,6 +1,7 @@
 /** Translates between a database's container, its script `backup` and the mover. Pure. */
+import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { DatabaseProfile } from '../../../api/v1alpha1/dr-scenario-databases.ts';
-import { minutes } from '../../base/time.ts';
+import { type Millis, minutes, parseDuration } from '../../base/time.ts';
 import { volumePath } from '../../objects/point-format/copy-records.ts';
 import type { ResticCopy } from '../../objects/point-format/point.ts';
 import type { OverlayOperation } from '../mover/task.ts';
@@ -31,9 +32,37 @@ export function locate(path: string, container: Pick<Candidate, 'volumes'>): Loc
 export const isDoneByMover = (script: 'hold' | 'check', profile: DatabaseProfile): boolean =>
   profile.name === 'sqlite' && builtIn(profile.name)?.[script] === profile[script];
 
-/** Returns the paths of the lines `last PATH`, which are copied after the backup has ended, in this order. */
-export const parseLastPaths = (lines: readonly string[]): readonly string[] =>
-  lines.flatMap((line) => /^last (\/.*)/.exec(line)?.[1] ?? []);
+/** The paths of `last` are copied after the backup has ended, in this order. The log restores those of `logged`. */
+export const parsePaths = (kind: 'last' | 'logged', lines: readonly string[]): readonly string[] =>
+  lines.flatMap((line) => (line.startsWith(`${kind} /`) ? line.slice(kind.length + 1) : []));
+
+/** From the line `log ID BYTES`. Between two marks with the same ID, the log has no gap. */
+export interface LogMark {
+  readonly id: string;
+  readonly bytes: number;
+}
+
+export function parseLogMark(lines: readonly string[]): LogMark | undefined {
+  const [, id, bytes] = lines.map((line) => /^log (\S+) (\d{1,16})$/.exec(line)).find(Boolean) ?? [];
+  return id === undefined ? undefined : { id, bytes: Number(bytes) };
+}
+
+/** The script stops keeping a log that no copy has needed for 20 minutes. */
+export const keepsLogs = ({ objectives }: Pick<DRScenarioSpec, 'objectives'>): boolean =>
+  (parseDuration(objectives.rpo) ?? 0) <= minutes(20);
+
+const MAX_BASE_AGE = minutes(60);
+const SMALL_LOG_BYTES = 64 * 2 ** 20;
+
+/** Each refresh compares the whole log and a recovery replays it, so it must stay small beside the data. */
+export function bytesToReplay(
+  base: { readonly mark: LogMark; readonly age: Millis; readonly bytes: number },
+  now: LogMark | undefined,
+): number | undefined {
+  if (now?.id !== base.mark.id || base.age >= MAX_BASE_AGE) return undefined;
+  const bytes = now.bytes - base.mark.bytes;
+  return bytes >= 0 && bytes <= Math.max(SMALL_LOG_BYTES, base.bytes / 4) ? bytes : undefined;
+}
 
 /** Returns the text of each file to add to the copy: a line `file PATH`, followed by lines `text LINE`. */
 export function parseAddedFiles(lines: readonly string[]): ReadonlyMap<string, string> {

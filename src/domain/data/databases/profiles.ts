@@ -57,9 +57,10 @@ export interface ScriptInput extends Pick<PointDatabase, 'mounts' | 'paths' | 'h
   /**
    * Snapshot: every PVC gets an atomic snapshot. Files: they are read one by one. Test: in a DR test. When members
    * start, Copy: their files were copied from running servers. Stopped: the servers left them, perhaps as the only copy.
-   * For `backup`, Log: keep the log until it is copied. Ordered: the PVCs get snapshots, that of the last path last.
+   * For `backup`, Log: keep the log until it is copied. Watch: fail if a kept log has a gap. Ordered: the PVCs get
+   * snapshots, that of the last path last.
    */
-  readonly mode: 'Snapshot' | 'Files' | 'Test' | 'Copy' | 'Stopped' | 'Log' | 'Ordered';
+  readonly mode: 'Snapshot' | 'Files' | 'Test' | 'Copy' | 'Stopped' | 'Log' | 'Watch' | 'Ordered';
   /**
    * A line `POD IP` for each running member in `afterStart`, each replica in `drain`, and the primary in `follow`. For
    * `beforeStart`: `POD ANSWER`.

@@ -65,6 +65,8 @@ export const replacementOf = (repository: string): string =>
 export const isSameLine = (a: string, b: string): boolean =>
   a.replace(GENERATION, '/') === b.replace(GENERATION, '/');
 
+export const POINT_TAG = 'point=';
+
 export const snapshotKey = (repository: string, snapshot: string): string =>
   `${REPOSITORIES}${repository}/snapshots/${snapshot}`;
 

@@ -106,6 +106,16 @@ const backup = z.object({
    * vouches for, the result is that snapshot and nothing is written.
    */
   reuse: z.object({ digest: z.string().optional(), isStored: z.boolean().optional() }).optional(),
+  /**
+   * Asks for a digest of all but these paths, which a database's log restores. With `base`, nothing is copied: the
+   * result is that snapshot if the digest is the same, and otherwise `Differs`.
+   */
+  logged: z
+    .object({
+      paths: z.array(z.string()),
+      base: z.object({ snapshot: snapshotId, digest: z.string() }).optional(),
+    })
+    .optional(),
   /** Writes mapped pages back first. It fails on a file system where that proves nothing. */
   flush: z.boolean().optional(),
   /** Literal paths below the top directory. */
@@ -331,6 +341,7 @@ export const moverResult = z.discriminatedUnion('kind', [
     /** Everything below the top directory is as in `previous`. */
     isUnchanged: z.boolean().optional(),
     digest: z.string().optional(),
+    unloggedDigest: z.string().optional(),
     /** By the node's clock. */
     flushedAt: z.number().optional(),
     /** Where the sweep stopped. */

@@ -294,7 +294,7 @@ function whyReadDirectly(
   if (facts.isHeldExclusively === true || facts.isMountedDevice === true) return undefined;
   if (facts.isSnapshotView === true) return IS_VIEW;
   if (facts.isStopped === true) return 'the application is stopped';
-  if (facts.avoidsSnapshot === true) return 'snapshots are too slow for the RPO';
+  if (facts.avoidsSnapshot === true) return 'snapshots are too slow for the RPO, or upload more';
   if (!atomicSnapshots) return `snapshots of ${driver} are not atomic`;
   return clone === 'Never' ? `spec.replication.volumes.drivers disables clones for ${driver}` : undefined;
 }

@@ -61,6 +61,13 @@ describe('the forecast of a recovery', () => {
     expect([added({}), added({ db: 40 })]).toEqual([seconds(30), 0]);
   });
 
+  it('adds the replay of a log, also to a measured unit', () => {
+    const input = shop({ units: [{ id: 'db', objects: ['data'] }], times: { db: 40 } });
+    const volumes = ['data', 'other'].map((claim) => ({ claim, replayBytes: 160 * 2 ** 20 }));
+
+    expect(forecast({ ...input, volumes }).p50.total - forecast(input).p50.total).toBeCloseTo(seconds(10));
+  });
+
   it('follows the slower of two dependencies', () => {
     const edges = ['db', 'cache'].map((to) => ({ from: 'web', to }));
 

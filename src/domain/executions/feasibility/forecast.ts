@@ -12,6 +12,7 @@
  */
 
 import { parseRefKey } from '../../../api/object.ts';
+import type { VolumeStatus } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import { sumOf } from '../../base/quantity.ts';
 import { type Millis, millis, nearestRank, seconds } from '../../base/time.ts';
 import { longestChain, needsOf, stronglyConnectedComponents } from '../../graph/ordering/topology.ts';
@@ -66,6 +67,7 @@ export interface ForecastInput {
   readonly durations: Durations;
   /** By key of the PVC: how often a recovery attaches its volume. Measured durations include that already. */
   readonly attachments?: ReadonlyMap<string, number> | undefined;
+  readonly volumes?: readonly Pick<VolumeStatus, 'claim' | 'replayBytes'>[] | undefined;
 }
 
 /** One step on the critical path and its durations. */
@@ -114,17 +116,22 @@ function estimate(input: ForecastInput, quantile: Quantile): Estimate {
   return { total: millis(sumOf(path, lengthOf) + queueing), path, queueing };
 }
 
+/** In bytes per millisecond: 16 MiB/s, because replaying a log writes scattered pages. */
+const REPLAY_RATE = 2 ** 24 / 1000;
+
 function unitLeg(
   { id, objects }: ForecastInput['units'][number],
-  { durations: { units }, attachments }: Pick<ForecastInput, 'durations' | 'attachments'>,
+  { durations: { units }, attachments, volumes = [] }: Omit<ForecastInput, 'units' | 'edges' | 'hostnames'>,
   quantile: Quantile,
 ): Leg {
   const { apply, ready } = units.get(id) ?? { apply: [], ready: [] };
   const attached = objects.reduce((most, key) => Math.max(most, attachments?.get(key) ?? 0), 0);
+  // It differs from point to point, so measured durations do not cover it.
+  const replay = sumOf(volumes, ({ claim, replayBytes = 0 }) => (objects.includes(claim) ? replayBytes : 0));
   return {
     step: id,
     apply: expected(apply, applyPrior(objects.length), quantile),
-    wait: expected(ready, withAttachments(readyPrior(id), attached), quantile),
+    wait: millis(expected(ready, withAttachments(readyPrior(id), attached), quantile) + replay / REPLAY_RATE),
     basis: basisOf(ready),
   };
 }

@@ -68,6 +68,23 @@ const choose = (parts: Partial<ReadingFacts>) =>
   });
 
 describe('chooseReading', () => {
+  it('avoids fast snapshots only if every PVC has nothing but PostgreSQL, one is large, and its WAL can be kept', () => {
+    const large = aPvc({ bytes: 2 ** 30 });
+    const avoids = (parts: Partial<ReadingFacts>) => choose({ last: {}, pvcs: [large], ...parts }).isAvoided;
+    const others: readonly Partial<ReadingFacts>[] = [
+      { pvcs: [aPvc({ bytes: 2 ** 27 })] },
+      { pvcs: [large, aPvc({ claim: 'PersistentVolumeClaim/shop/uploads' })], spec: specOf(['shop/*']) },
+      { databases: [aDatabase('postgresql', { hasOtherFiles: true })], spec: specOf(['shop/*']) },
+      { databases: [aDatabase('sqlite')] },
+      { spec: specOf([], '1h') },
+      { hasHooks: true },
+      { failure: 'no free replication slot' },
+    ];
+
+    expect(avoids({})).toBe(true);
+    expect(others.map(avoids)).toEqual(others.map(() => undefined));
+  });
+
   it.each<[string, Partial<ReadingFacts>]>([
     ['PostgreSQL', {}],
     ['SQLite alone on its PVC', { databases: [aDatabase('sqlite')] }],

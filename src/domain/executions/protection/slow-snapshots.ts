@@ -1,6 +1,7 @@
 /**
- * Decides whether the mover reads a scenario's volumes directly, because their snapshots are too slow for its RPO. A
- * capture waits for its slowest snapshot, so either all PVCs do without one or none does. Pure.
+ * Decides whether the mover reads a scenario's volumes directly, because their snapshots are too slow for its RPO, or
+ * because PostgreSQL's WAL is a far smaller upload. A capture waits for its slowest snapshot, and its PVCs should be from
+ * one moment, so either all PVCs do without one or none does. Pure.
  *
  *   snapshots ──(two slow captures in a row, or a rate limit)──► direct ──(it fails)──► snapshots, for a growing time
  *
@@ -22,6 +23,8 @@ import {
   toRfc3339,
 } from '../../base/time.ts';
 import { type LockableMember, onlineMethodOf, type PvcCopy } from '../../data/databases/copy-plan.ts';
+import { keepsLogs } from '../../data/databases/online-backup.ts';
+import { builtIn } from '../../data/databases/profiles.ts';
 import { candidatesIn } from '../../data/databases/recognise.ts';
 import { isLiveCopyAllowed, pvcNameFromKey } from '../../data/volumes/unprotected.ts';
 import type { PointVolume, SlowSnapshots } from '../../objects/point-format/point.ts';
@@ -37,6 +40,7 @@ export interface SnapshotPvc {
   readonly minInterval: Millis | undefined;
   /** The number of files in its last copy. */
   readonly files: number | undefined;
+  readonly bytes?: number | undefined;
 }
 
 export interface ReadingFacts {
@@ -74,8 +78,9 @@ export function chooseReading(facts: ReadingFacts): SlowSnapshots {
     ...pvcs.flatMap(({ minInterval = 0 }) => (minInterval === 0 ? [] : minInterval + AFTER_COPIES)),
   );
   if (pvcs.length === 0) return last;
-  if (needed <= rpoOf(spec)) return { measured };
-  const slow = `snapshots need an RPO of ${formatDuration(millis(needed))}`;
+  const isSlow = needed > rpoOf(spec);
+  if (!isSlow && !isLogSmaller(facts)) return { measured };
+  const slow = `snapshots ${isSlow ? `need an RPO of ${formatDuration(millis(needed))}` : 'upload more than the WAL'}`;
   const problem = failure ?? obstacleOf(facts);
   if (problem !== undefined) {
     const isNew = failure !== undefined || isAvoided === true;
@@ -93,6 +98,20 @@ const isAccepted = (claim: string, { replication }: ReadingFacts['spec']): boole
   isLiveCopyAllowed(pvcNameFromKey(claim), replication, 'Database');
 
 const DIRECT: PvcCopy = { stage: 'copies', isAtomic: false, needsNoLock: false, isReadByMover: true };
+
+/** A smaller database is cheap to copy whole, which needs no replication slot. */
+const LARGE_DATABASE_BYTES = 256 * 2 ** 20;
+
+function isLogSmaller({ pvcs, databases, spec }: ReadingFacts): boolean {
+  const copies = new Map(pvcs.map(({ claim }) => [claim, DIRECT]));
+  const hasOnlyLogged = (pvc: SnapshotPvc): boolean => {
+    const members = databases.filter(({ claims }) => claims.includes(pvc.claim));
+    const isLogged = members.every(({ profile }) => profile.backup === builtIn('postgresql')?.backup);
+    return isLogged && pvc.isMountable && hasOnlyDatabases(pvc, members, copies);
+  };
+  const isLarge = pvcs.some(({ bytes = 0 }) => bytes >= LARGE_DATABASE_BYTES);
+  return isLarge && keepsLogs(spec) && pvcs.every(hasOnlyLogged);
+}
 
 function obstacleOf({ pvcs, databases, spec, hasHooks }: ReadingFacts): string | undefined {
   if (hasHooks) return 'the capture hooks would last for the whole copy';

@@ -111,6 +111,11 @@ export const resticCopy = z.object({
   snapshot: z.string().regex(/^[0-9a-f]{64}$/),
   /** The log of a database's online backup. The database refuses to start from `snapshot` alone. */
   overlay: overlay.optional(),
+  /**
+   * If later copies may add only a log to the files of `snapshot`: the digest of those that no log restores, when they
+   * were read (epoch milliseconds), and how much log a recovery replays beyond the end of their backup.
+   */
+  replay: z.object({ digest: z.string(), since: z.number(), bytes: z.number() }).optional(),
   /** The first of the consecutive snapshots that have the same files and metadata as this one. */
   sameAs: z.string().optional(),
   /** The digest of the volume when the snapshot was made, the point that is in its tag, and the time (RFC 3339). */

@@ -38,6 +38,7 @@ import {
 } from '../../../system/store/secrets.ts';
 import type { Store } from '../../../system/store/store.ts';
 import { RELEASE_SERIES } from '../../../system/version.ts';
+import type { KeptBackups } from '../../databases/online-backup.ts';
 import type { OpenPoint } from '../../engine.ts';
 import type { CheapKeyFor, OpenRepository } from '../../points/restic-format.ts';
 import type { Transfers } from '../transfers.ts';
@@ -51,6 +52,7 @@ export interface MoverServices {
   readonly transfers: Transfers;
   /** Absent in a recovery without the operator. */
   readonly waiting?: WaitingMovers;
+  readonly kept?: KeptBackups;
   readonly format?: { readonly openRepository: OpenRepository; readonly cheapKeyFor: CheapKeyFor };
   /** From the RegionHealth. A recovery without the operator has none. */
   readonly autoscalingOf: (region: string) => Autoscaling | undefined;

@@ -38,7 +38,7 @@ import { whyNotWritable } from '../repository/current-repository.ts';
 import { isDamage } from '../repository/health.ts';
 import { withHealing } from '../repository/removed-snapshots.ts';
 import { abandonedLocks, exclusively, repairHost } from '../repository/repository-lock.ts';
-import { type Survey, surveyRepository } from '../repository/survey.ts';
+import { retagSnapshot, type Survey, surveyRepository } from '../repository/survey.ts';
 import {
   createAlias,
   createClone,
@@ -96,8 +96,10 @@ export function backUp(
 ): Promise<Backup | string> {
   const { mover, region, keyring } = access;
   const { repository, parent, volume, overlay } = request;
+  const base = request.logged?.base;
   const selector = moverSelector(context.creator, 'backup', repository);
   return exclusively(mover, repository, signal, async () => {
+    if (base !== undefined && base.repository !== repository) return 'its base is in another repository';
     const refusal = await whyNotWritable(repository, mover, signal);
     if (refusal !== undefined) return refusal;
     let wasInUse = request.users.length > 0;
@@ -152,11 +154,18 @@ export function backUp(
       isReused,
       isFromSnapshot: request.clone !== undefined,
       volume: volume.metadata.uid,
-      bytes,
+      bytes: base?.bytes ?? bytes,
       wasRepaired: result.wasRepaired === true,
     };
     const damage = await readBackIfDue(copied, access, context, signal);
     if (damage !== undefined) return explain(damage);
+    if (base !== undefined) {
+      const own = await retagSnapshot(base, { ...survey, store: mover.store, point: context.point }, signal);
+      if (own === undefined) return 'the snapshot of its base cannot be read';
+      const replay = base.replay && { ...base.replay, bytes: request.logged?.bytes ?? 0 };
+      const changed = { snapshot: own, sameAs: contentIdOf(base), replay, bytesUploaded, millis };
+      return { restic: { ...base, ...changed }, wasInUse };
+    }
     const period = plan && trackingPeriodOf(context.spec.replication.volumes);
     const { fullRead, ...pass } =
       result.wasFullRead || parent === undefined || wasNeverCompared(parent.restic.blocks)
@@ -181,6 +190,7 @@ export function backUp(
       repository,
       snapshot,
       ...(result.overlay && { overlay: result.overlay }),
+      ...(result.unloggedDigest && { replay: { digest: result.unloggedDigest, since: startedAt, bytes: 0 } }),
       ...(origin && { origin }),
       ...(isSame && parent && { sameAs: contentIdOf(parent.restic) }),
       key: keyOfRepository(repository, keyring).id,
@@ -310,7 +320,7 @@ type FileRequest = OnlinePart &
   };
 
 export function fileOperation(request: FileRequest, now: Instant) {
-  const { parent, exclude, omit = [], sqlite, overlay, clone } = request;
+  const { parent, exclude, omit = [], sqlite, overlay, clone, logged } = request;
   if (overlay === undefined)
     return {
       kind: 'Backup' as const,
@@ -318,6 +328,10 @@ export function fileOperation(request: FileRequest, now: Instant) {
       previous: parent?.restic.snapshot,
       reuse: reuseOf(request, now),
       exclude: [...exclude, ...omit],
+      logged: logged && {
+        paths: [...logged.paths],
+        base: logged.base && { snapshot: logged.base.snapshot, digest: logged.base.replay?.digest ?? '' },
+      },
       hasNewInodes: clone?.properties.clone === 'FileCopy',
       sqlite: sqlite && {
         ...sqlite,
@@ -343,8 +357,7 @@ function reuseOf({ mayReuse, parent, isStored, integrity }: FileRequest, now: In
 
 function parentOf({ parent, isFullRead, readAhead }: FileRequest, now: Instant): BackupOperation['parent'] {
   if (isFullRead) return readAhead;
-  const sweep = parent && dueSweep(parent.restic, now);
-  return (
-    parent && sweep && { snapshot: parent.restic.snapshot, rereadSince: parent.instant - MMAP_WINDOW, sweep }
-  );
+  if (parent === undefined) return undefined;
+  const [{ snapshot, replay }, sweep] = [parent.restic, dueSweep(parent.restic, now)];
+  return sweep && { snapshot, rereadSince: (replay?.since ?? parent.instant) - MMAP_WINDOW, sweep };
 }

@@ -20,6 +20,7 @@ import type { MoverAccess, MoverDeps } from '../access.ts';
 const LIMIT = { bytes: 4 * 2 ** 30, files: 5_000, indexBytes: 2 ** 19 };
 
 export interface Survey {
+  readonly opened?: RepositoryReader | undefined;
   /** The keys of restic's lock files, if they were listed. */
   readonly locks?: readonly string[] | undefined;
   /** Set if each pack that the index lists is there with its size. It identifies the index and the last snapshot. */
@@ -54,10 +55,10 @@ export async function surveyRepository(
     const filesIn = (kind: string) =>
       keys.filter((key) => key.startsWith(`${folder}${kind}/`) && /\/[0-9a-f]{64}$/.test(key));
     const reader = await openCheaply(repository, filesIn('keys'), access, signal);
-    if (sizes === undefined) return {};
+    if (sizes === undefined) return { opened: reader };
     const [locks, indexes] = [filesIn('locks'), filesIn('index')];
     const indexBytes = indexes.reduce((sum, key) => sum + (sizes.get(key) ?? Infinity), 0);
-    if (reader === undefined || indexBytes > LIMIT.indexBytes) return { locks };
+    if (reader === undefined || indexBytes > LIMIT.indexBytes) return { opened: reader, locks };
     const [snapshots, own] = [filesIn('snapshots'), snapshotKey(repository, last?.snapshot ?? '')];
     const state = sha256([own, ...indexes.toSorted()].join());
     const isStored = snapshots.includes(own) && waiting?.confirmed.has(state) === true;
@@ -73,12 +74,28 @@ export async function surveyRepository(
       if (packs !== undefined) waiting?.decoded.set(key, packs);
       return packs?.every(([id, bytes]) => sizes.get(`${folder}data/${id.slice(0, 2)}/${id}`) === bytes);
     });
-    return verdicts.every(Boolean) ? { locks, state, isStored } : { locks };
+    return { opened: reader, locks, ...(verdicts.every(Boolean) && { state, isStored }) };
   } catch (error) {
     if (!(error instanceof StoreError) || signal.aborted) throw error;
     log.warn({ repository, error: error.message }, 'cannot survey a repository, so its copy takes longer');
     return {};
   }
+}
+
+/**
+ * Gives a recovery point its own snapshot of an earlier one's files. Pre-filled volumes recognise a copy by that ID, and
+ * a prune by its tag. Call it with the repository's lock.
+ * @returns the new ID, or undefined if the snapshot is gone or unreadable. @throws StoreError
+ */
+export async function retagSnapshot(
+  { repository, snapshot }: Pick<ResticCopy, 'repository' | 'snapshot'>,
+  { point, opened, store }: Survey & Pick<MoverDeps, 'store'> & { readonly point: string },
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const file = await readIntact(store, snapshotKey(repository, snapshot), signal);
+  const own = file && opened?.retagged(file, point);
+  if (own !== undefined) await store.put(snapshotKey(repository, sha256(own)), own, signal);
+  return own && sha256(own);
 }
 
 /** Adds the cheap key if it is missing. @returns undefined if no key opens the repository. @throws StoreError */
