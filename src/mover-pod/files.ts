@@ -10,6 +10,7 @@ import {
   rmSync,
   type Stats,
 } from 'node:fs';
+import { resolve } from 'node:path';
 import { promisify } from 'node:util';
 
 /** Created by mkfs in every ext4 volume. */
@@ -27,6 +28,10 @@ export interface Volume {
   /** Paths, without a leading slash, that belong to the storage or are excluded. They are neither copied nor deleted. */
   readonly skipped: readonly string[];
 }
+
+/** Whether a path is one of the others, or is below one. */
+export const isWithin = (path: string, others: readonly string[]): boolean =>
+  others.some((other) => `${path}/`.startsWith(`${other}/`));
 
 /** The restic pattern for exactly this absolute path, whatever characters it has. */
 export const literalPattern = (path: string): string => path.replaceAll(/[\\*?[\]]/g, '\\$&');
@@ -53,6 +58,16 @@ export function* walk(volume: Volume, directory: Buffer = Buffer.alloc(0)): Gene
     if (stats === undefined) continue;
     yield { path, stats };
     if (stats.isDirectory()) yield* walk(volume, path);
+  }
+}
+
+/** Yields the entries that exist at these paths, and all below them. */
+export function* entriesAt(volume: Volume, paths: readonly string[]): Generator<Entry> {
+  for (const name of paths) {
+    const path = Buffer.from(resolve('/', name));
+    const stats = ifAccessible(() => lstatSync(joined(volume.root, path)));
+    if (stats !== undefined) yield { path, stats };
+    if (stats?.isDirectory()) yield* walk(volume, path);
   }
 }
 

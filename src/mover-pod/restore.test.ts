@@ -19,7 +19,7 @@ test('a volume whose whole comparison lost the store can be handed over without 
   const compare = { kind: 'Compare', snapshot: 'a', base: 'a', fingerprint } as RestoreOperation;
   const place = {
     volume,
-    restic: async ([command]) => (command === 'ls' ? LISTED : STALLED),
+    restic: async ([command]) => (command === 'cat' ? LISTED : STALLED),
   } as RestorePlace;
 
   expect(await restore({ ...compare, reread: WHOLE }, place)).toMatchObject({ reason: 'Stalled' });
@@ -51,3 +51,21 @@ test('after a pass that failed to write a hard-linked file, neither the retry no
   expect(links).toEqual([2, 1]);
   expect(statSync(ledger).mtime).not.toEqual(snapshotTime);
 });
+
+test.for([undefined, 'a', 'b'])(
+  'a volume that holds %s stays as it is while the store is down',
+  async (base) => {
+    const volume = mkdtempSync(join(tmpdir(), 'antipode-restore-'));
+    onTestFinished(() => rmSync(volume, { recursive: true }));
+    writeFileSync(join(volume, 'ledger'), 'balance: 42');
+    linkSync(join(volume, 'ledger'), join(volume, 'link'));
+    const restic: Restic = async () => STALLED;
+
+    const result = await restore(
+      { snapshot: 'b', base } as RestoreOperation,
+      { volume, restic } as RestorePlace,
+    );
+
+    expect([result, statSync(join(volume, 'ledger')).nlink]).toEqual([STALLED.stopped, 2]);
+  },
+);

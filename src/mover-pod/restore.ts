@@ -1,13 +1,12 @@
 /** Makes a volume equal to a snapshot, downloading only what differs. */
-import { chmodSync, chownSync, lutimesSync, realpathSync, rmSync, unlinkSync } from 'node:fs';
+import { chmodSync, chownSync, realpathSync, rmSync, unlinkSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { crc32 } from 'node:zlib';
-import { numberAt, parseJson, textAt } from '../api/fields.ts';
+import { numberAt } from '../api/fields.ts';
 import { firstFew } from '../domain/base/first-few.ts';
-import { snapshotsOf } from '../domain/data/mover/repository.ts';
 import { WHOLE } from '../domain/data/mover/rotation.ts';
 import { failure, type MoverResult, type RestoreOperation, type Slice } from '../domain/data/mover/task.ts';
-import { confirmingDamage } from './damage.ts';
+import { applyChanges, CHANGED_MTIME_SECONDS, changesOf, markChanged } from './changes.ts';
 import {
   type Entry,
   excludeOption,
@@ -28,9 +27,6 @@ import { writeAttributes } from './root-attributes.ts';
 import { asNewVolume, asTarget } from './server-folders.ts';
 import { type TrialPlace, tryDownload } from './trial-download.ts';
 
-/** Marks a file that differs from the snapshot. */
-const CHANGED_MTIME_SECONDS = 1.234_567;
-
 export interface RestorePlace extends TrialPlace {
   readonly memoryBytes: number | undefined;
   readonly onWarning: (message: string) => void;
@@ -45,22 +41,34 @@ export async function restore(operation: RestoreOperation, place: RestorePlace):
   if (found.length > 0)
     return failure('VolumeNotEmpty', `the new volume contains ${firstFew(found, 3, ', ')}`);
   const target = asTarget(volume, serverFolders);
-  const { fingerprint, reread } = operation;
-  if (reread === undefined && fingerprint !== undefined && fingerprint === fingerprintOf(target))
+  const { fingerprint, reread, held, overlay } = operation;
+  const expected = reread === undefined ? (fingerprint ?? held?.fingerprint) : undefined;
+  const isIntact = expected !== undefined && expected === fingerprintOf(target);
+  if (isIntact && fingerprint !== undefined)
     return { kind: 'Restored', snapshot, bytesWritten: 0, fingerprint };
   const isEmpty = topLevel(target).length === 0;
-  for (const part of isEmpty ? [] : snapshotsOf(operation)) {
-    const unreadable = await whyUnreadable({ ...operation, snapshot: part }, place);
-    if (unreadable !== undefined) return unreadable;
+  const changes = await changesOf(operation, isIntact, restic, target);
+  if ('reason' in changes) return changes;
+  const { selection } = changes;
+  if (operation.needsTrial === true && !isEmpty) {
+    const problem =
+      (await tryDownload(operation, place, selection?.folders)) ??
+      (overlay && (await tryDownload({ ...operation, snapshot: overlay.snapshot }, place)));
+    if (problem !== undefined) return problem;
+  } else if (selection === undefined && !isEmpty) {
+    // A failover without the store needs the volume as it is, so nothing changes until the store has answered.
+    const opened = await restic(['cat', 'snapshot', snapshot, '--no-lock'], { progress: {} });
+    if (opened.code !== EXIT.ok) return failureOf(opened);
   }
   if (operation.hasSeed) await place.seed();
+  applyChanges(changes, target);
   // Marks change the fingerprint, so until restic has ended a hand-over needs the store. A whole volume needs none.
-  const canTrustTimestamps = (await applyDiff(operation, restic, target)) && reread?.count !== 1;
-  unlinkForRecreation(target, canTrustTimestamps);
+  const canTrustTimestamps = changes.isComplete && reread?.count !== 1;
+  unlinkForRecreation(target, canTrustTimestamps, selection?.entries());
   if (canTrustTimestamps && reread !== undefined) markSlice(target, reread);
   const batches = canTrustTimestamps ? [] : await batchesOf(operation, restic, place.memoryBytes);
   const overwrite = canTrustTimestamps || batches.length > 0 ? 'if-changed' : 'always';
-  let run = await download(operation, { overwrite, batches }, target, restic);
+  let run = await download(operation, { overwrite, batches, patterns: selection?.patterns }, target, restic);
   // Damage is confirmed by comparing content, because restic also sets the times of files that it failed to write.
   if (
     run.code !== EXIT.ok &&
@@ -78,7 +86,7 @@ export async function restore(operation: RestoreOperation, place: RestorePlace):
   if (full !== undefined) return failure('VolumeFull', full.message.replace(volume, ''));
   if (run.code !== EXIT.ok && !lacksOnlyOwners(run)) return failureOf(run);
   // For the snapshot of an empty volume restic restores nothing, and then deletes nothing either.
-  if (hasNoEntries(run)) removeAll(target);
+  if (selection === undefined && hasNoEntries(run)) removeAll(target);
   // As with restic for other files, storage without ACLs does not fail the restore.
   if (root.attributes !== undefined)
     await writeAttributes(volume, root.attributes).catch((error: unknown) =>
@@ -104,30 +112,29 @@ interface Passes {
   /** These come first, and compare content. The whole pass then joins their hard links, and deletes other files. */
   readonly batches: readonly (readonly string[])[];
   readonly overwrite: 'always' | 'if-changed';
+  /** Only these are restored from the snapshot. If there are none, the negated patterns keep restic from selecting all. */
+  readonly patterns?: readonly string[] | undefined;
 }
 
 /** Each snapshot leaves the paths of the other alone, so a refresh downloads only the changes of both. */
 async function download(
   { snapshot, overlay }: RestoreOperation,
-  { batches, overwrite }: Passes,
+  { batches, overwrite, patterns }: Passes,
   { root, skipped }: Volume,
   restic: Restic,
 ): Promise<ResticRun> {
   const flags = [`--target=${root}`, '--sparse', '--exclude-xattr=security.selinux', '--no-lock', '--json'];
   const others = [...skipped, ...(overlay?.paths ?? [])].map((path) => `/${path}`);
-  const only = (patterns: readonly string[]) => [
-    '--overwrite=always',
-    ...patterns.map((pattern) => `--include=${pattern}`),
-  ];
+  const only = (included: readonly string[], excluded = others) =>
+    [...included, ...excluded.map((path) => `!${literalPattern(path)}`)].map((one) => `--include=${one}`);
+  const filters = patterns === undefined ? others.map(excludeOption) : only(patterns);
+  const inOverlay = overlay?.paths.map((path) => `/${literalPattern(path)}`) ?? [];
   const passes: readonly (readonly string[])[] = [
-    ...batches.map((batch) => [
-      snapshot,
-      ...only([...batch, ...others.map((path) => `!${literalPattern(path)}`)]),
-    ]),
-    [snapshot, '--delete', `--overwrite=${overwrite}`, ...others.map(excludeOption)],
-    ...(overlay
-      ? [[overlay.snapshot, '--delete', ...only(overlay.paths.map((path) => `/${literalPattern(path)}`))]]
-      : []),
+    ...batches.map((batch) => [snapshot, '--overwrite=always', ...only(batch)]),
+    ...(overlay && patterns?.length === 0
+      ? []
+      : [[snapshot, '--delete', `--overwrite=${overwrite}`, ...filters]]),
+    ...(overlay ? [[overlay.snapshot, '--delete', '--overwrite=always', ...only(inOverlay, [])]] : []),
   ];
   const from = async (index: number): Promise<ResticRun> => {
     const run = await restic(['restore', ...(passes[index] ?? []), ...flags], { progress: {} });
@@ -143,22 +150,11 @@ async function download(
   return from(0);
 }
 
-/** The volume may be the last intact copy, and `--delete` would empty a directory whose listing cannot be read. */
-async function whyUnreadable(
-  operation: RestoreOperation,
-  place: RestorePlace,
-): Promise<MoverResult | undefined> {
-  const { snapshot, needsTrial } = operation;
-  if (needsTrial === true) return tryDownload(operation, place);
-  const listed = await confirmingDamage(() => place.restic(['ls', snapshot, '--no-lock'], { progress: {} }));
-  return listed.code === EXIT.ok ? undefined : failureOf(listed);
-}
-
-/** restic hashes a marked file, and downloads the parts that differ. */
 function markSlice(volume: Volume, { index, count }: Slice): void {
-  for (const { path, stats } of walk(volume))
-    if (stats.isFile() && crc32(path) % count === index)
-      lutimesSync(joined(volume.root, path), CHANGED_MTIME_SECONDS, CHANGED_MTIME_SECONDS);
+  markChanged(
+    volume,
+    walk(volume).filter(({ path }) => crc32(path) % count === index),
+  );
 }
 
 /** A file that restic failed to write has the right size and time, so a later comparison would accept it. */
@@ -185,52 +181,22 @@ function isPermitted(change: () => void): boolean {
 }
 
 /**
- * `--overwrite=if-changed` skips a file whose size and mtime are equal, even if its content is not. So the
- * mtime of every changed file is reset first. Deleted files are removed first too, to free their space.
- *
- * @returns false if the content of every file has to be compared
- */
-async function applyDiff(
-  { base, snapshot }: RestoreOperation,
-  restic: Restic,
-  { root, skipped }: Volume,
-): Promise<boolean> {
-  if (base === undefined) return false;
-  if (base === snapshot) return true;
-  let isComplete = true;
-  const onLine = (line: string): void => {
-    const change = parseJson(line);
-    const [name, modifier = '+'] = [textAt(change, 'path'), textAt(change, 'modifier')];
-    if (name === undefined || modifier === '+' || skipped.includes(name.split('/')[1] ?? '')) return;
-    const path = join(root, name.replace(/\/$/, ''));
-    try {
-      // JSON replaces bytes that are not valid UTF-8, so such a path cannot be found.
-      if (name.includes('\uFFFD')) isComplete = false;
-      else if (/[-T]/.test(modifier)) rmSync(path, { recursive: true, force: true });
-      else lutimesSync(path, CHANGED_MTIME_SECONDS, CHANGED_MTIME_SECONDS);
-    } catch (error) {
-      if (!hasCode(error, 'ENOENT', 'ENOTDIR')) throw error;
-      isComplete = false;
-    }
-  };
-  const { code, output } = await restic(['diff', base, snapshot, '--no-lock', '--json'], { onLine });
-  // restic skips a folder that it cannot load, and still exits with 0.
-  return code === EXIT.ok && !output.includes('error: ') && isComplete;
-}
-
-/**
  * Removes the files that restic would update wrongly in place. It does not separate files that are no longer
- * hard-linked in the snapshot, it rewrites the whole of a hard-linked file that differs in a part (before 0.20, with
- * zeros for the rest), and it fills the holes of a sparse file that exists.
+ * hard-linked in the snapshot, it rewrites the whole of a hard-linked file that differs in a part, and it fills
+ * the holes of a sparse file that exists.
  */
-function unlinkForRecreation(volume: Volume, canTrustTimestamps: boolean): void {
+function unlinkForRecreation(
+  volume: Volume,
+  canTrustTimestamps: boolean,
+  entries: Iterable<Entry> = walk(volume),
+): void {
   const isRepeated = repeatedLinks();
   // Some file systems store only whole seconds.
   const mayDiffer = ({ stats }: Entry): boolean =>
     !canTrustTimestamps || Math.floor(stats.mtimeMs / 1000) === Math.floor(CHANGED_MTIME_SECONDS);
   // Collected first: unlinking lowers the link count by which later names are recognised.
   const paths: Buffer[] = [];
-  for (const entry of walk(volume))
+  for (const entry of entries)
     if (isRepeated(entry.stats) || (mayDiffer(entry) && isMostlyHoles(volume.root, entry)))
       paths.push(entry.path);
   for (const path of paths) unlinkSync(joined(volume.root, path));

@@ -24,12 +24,15 @@ export interface TrialPlace {
 
 /**
  * Never changes the volume.
+ * @param folders the only ones that have files with new content, if that is known
  * @returns why the volume cannot be brought to the snapshot
  */
 export async function tryDownload(
   { snapshot, needsAllPacks, isTiny }: RestoreOperation,
   place: TrialPlace,
+  folders?: readonly string[],
 ): Promise<MoverFailure | undefined> {
+  if (folders?.length === 0) return undefined;
   const { restic, volume, scratchBytes = Number.POSITIVE_INFINITY } = place;
   const trial = { paths: new Set<string>(), room: Math.min(MAX_BYTES, scratchBytes / 8), isPartial: false };
   const present = isTiny === true ? allFilesWithin(volume, trial.room) : undefined;
@@ -49,7 +52,7 @@ export async function tryDownload(
     }
   };
   const listed = await confirmingDamage(() =>
-    restic(['ls', snapshot, '--no-lock', '--json'], { progress: {}, onLine }),
+    restic(['ls', snapshot, ...(folders ?? []), '--no-lock', '--json'], { progress: {}, onLine }),
   );
   if (listed.code !== EXIT.ok) return failureOf(listed);
   // The listing has filled restic's cache, and a Pod that exceeds its scratch space is evicted.

@@ -53,18 +53,29 @@ export async function measure(clusters: Clusters, load: Load): Promise<Measured>
   return { ...cycles, failover, failback, memoryMiB, ...bare, ...checks };
 }
 
-/** The memory includes the first copy and the first pre-fill. */
+/** Captures are requested, so that none shares the cores with a refresh. The memory includes the first copy and pre-fill. */
 export async function measureCopies(clusters: Clusters, load: Load) {
-  const volume = volumeOn(clusters, load);
+  const volume = volumeOn(clusters, { ...load, rpo: '4h' });
   await volume.create();
   const memory = await watchMemory();
   await volume.protect();
   await untilFirstCopy(volume, load);
-  const { cycle } = await incrementalCycles(clusters, volume, load);
-  await suspendWhenCurrent(volume, load);
+  const { cycles, refreshes } = await requestedCycles(clusters, volume, load, CYCLES);
+  console.log(load.name, { cycles, refreshes });
   const memoryMiB = await memory();
   await remove(volume, load);
-  return { cycle, memoryMiB };
+  return { cycle: median(cycles), refresh: median(refreshes), memoryMiB };
+}
+
+/** One file in a thousand changes before each. @returns the seconds of each capture, and of the refresh after it */
+export async function requestedCycles({ source }: Clusters, volume: BenchVolume, load: Load, count: number) {
+  const [cycles, refreshes]: [number[], number[]] = [[], []];
+  for (let cycle = 0; cycle < count; cycle += 1) {
+    await volume.write(source, Math.ceil(load.files / 1000));
+    cycles.push(await secondsOf(() => volume.capture(`cycle-${cycle}`)));
+    refreshes.push(await secondsOf(() => untilCurrent(volume, load)));
+  }
+  return { cycles, refreshes };
 }
 
 /**

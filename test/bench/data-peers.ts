@@ -3,7 +3,7 @@ import { waitFor } from '../../hack/harness/wait.ts';
 import { bashWithLibrary } from '../../hack/kind/bash.ts';
 import type { Faults } from '../../hack/lab/csi-driver/faults.ts';
 import type { Cluster, Clusters } from '../../hack/lab/types.ts';
-import { median, onNode, remove, secondsOf, untilCurrent, untilFirstCopy } from './data-cycle.ts';
+import { median, onNode, remove, requestedCycles, secondsOf, untilFirstCopy } from './data-cycle.ts';
 import { type Load, volumeOn } from './data-volume.ts';
 import type { Figure } from './figures.ts';
 
@@ -55,12 +55,7 @@ async function measureVolume(
   await untilFirstCopy(volume, load);
   // The driver would also delay the existing snapshot, from which VolSync fails over.
   await setHabits(clusters, { ...STORAGES[storage].habits, ...(count === 0 && { readyAfter: 0 }) });
-  const [cycles, refreshes]: [number[], number[]] = [[], []];
-  for (let cycle = 0; cycle < count; cycle += 1) {
-    await volume.write(source, Math.ceil(load.files / 1000));
-    cycles.push(await secondsOf(() => volume.capture(`cycle-${cycle}`)));
-    refreshes.push(await secondsOf(() => untilCurrent(volume, load)));
-  }
+  const { cycles, refreshes } = await requestedCycles(clusters, volume, load, count);
   const checksum = await volume.checksum(source);
   if (load.method === 'Mover') await untilDetached(recovery);
   const failover = await secondsOf(volume.failOver);

@@ -163,8 +163,10 @@ const PARTS: Readonly<Record<string, () => Promise<readonly Figure[]>>> = {
     const all = await measureCopies(clusters, { ...load, name: 'million', files: 1_000_000 });
     return [
       { what: '100,000 files in folders: incremental cycle', value: tenth.cycle, unit: 's' },
-      { what: '1,000,000 files: incremental cycle', value: all.cycle, unit: 's' },
+      { what: '1,000,000 files: incremental cycle', value: all.cycle, unit: 's', limit: 25 },
       { what: '  1,000,000 / 100,000', value: all.cycle / tenth.cycle, unit: 'x', limit: 10 },
+      { what: '100,000 files in folders: refresh', value: tenth.refresh, unit: 's' },
+      { what: '1,000,000 files: refresh', value: all.refresh, unit: 's', limit: 40 },
       { what: '1,000,000 files: memory', value: all.memoryMiB, unit: 'MiB', limit: 1024 },
     ];
   },

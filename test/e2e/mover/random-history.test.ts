@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import * as fc from 'fast-check';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, assert, beforeAll, expect, test } from 'vitest';
 import { ADD_ON_TIMEOUT_MS } from '../../../hack/harness/add-on.ts';
 import {
   type MoverOptions,
@@ -20,8 +20,17 @@ import {
   startMover,
 } from '../../../hack/harness/mover-process.ts';
 import type { MoverResult } from '../../../src/domain/data/mover/task.ts';
+import { walk } from '../../../src/mover-pod/files.ts';
 import { cheapKeyFor } from '../../../src/replication/points/restic-format.ts';
-import { anyEdit, append, applyEdit, remove, write } from './random-tree.ts';
+import {
+  anyEdit,
+  append,
+  applyEdit,
+  remove,
+  separableFolders,
+  write,
+  writeSmallTree,
+} from './random-tree.ts';
 import { serveRepository } from './rest-server.ts';
 import { listTree } from './tree.ts';
 
@@ -52,6 +61,8 @@ const copy = record({
   kind: fc.constant('copy'),
   edits: fc.array(anyEdit, { maxLength: 12, size: 'max' }),
   readsAll: fc.boolean(),
+  /** The position of a folder that goes into an overlay, as a database's log does. */
+  overlay: fc.oneof({ arbitrary: none, weight: 2 }, fc.nat(2)),
   fault: fc.oneof({ arbitrary: none, weight: 6 }, kill, meanwhile),
 });
 const prune = record({ kind: fc.constant('prune'), keeps: fc.nat(2), fault: fc.oneof(none, kill) });
@@ -72,6 +83,23 @@ const history = record({
   first: fc.array(write, { minLength: 2, maxLength: 4 }),
   steps: fc.array(step, { minLength: STEPS, maxLength: STEPS }),
 });
+
+/** Small files keep the rounds cheap. Links are rare, because a change to a linked file restores the whole snapshot. */
+const smallEdit = anyEdit
+  .filter((edit) => edit.kind !== 'sparse' && (edit.kind !== 'link' || edit.file % 3 === 0))
+  .map((edit) => ({ ...edit, ...('size' in edit && { size: edit.size % 7001 }), isLinked: false }));
+/** Each copy is followed by a refresh, as in steady operation. */
+const steady = fc.array(
+  record({
+    edits: fc.array(smallEdit, { minLength: 1, maxLength: 4 }),
+    overlay: fc.oneof({ arbitrary: none, weight: 2 }, fc.nat(2)),
+    age: fc.constantFrom(0, 0, 0, 0, 1),
+    damage: fc.oneof({ arbitrary: none, weight: 12 }, remove),
+    trial: fc.constantFrom('none', 'listed'),
+    fault: fc.oneof({ arbitrary: none, weight: 12 }, kill, meanwhile),
+  }),
+  { minLength: STEPS, maxLength: STEPS },
+);
 
 const home = mkdtempSync(join(tmpdir(), 'antipode-mover-'));
 const emptyRepository = new Map<string, Buffer>();
@@ -98,6 +126,8 @@ interface Point extends Extract<MoverResult, { kind: 'BackedUp' }> {
 interface Volume {
   readonly root: string;
   holds?: string | undefined;
+  /** Absent after an unfinished task. */
+  held?: { readonly fingerprint: string | undefined; readonly paths: readonly string[] } | undefined;
   fingerprint?: string | undefined;
 }
 
@@ -165,22 +195,29 @@ class World {
     await this.#run(this.#forget(), fault);
   }
 
-  async copy({ edits, readsAll, fault }: Omit<ValueOf<typeof copy>, 'kind'>): Promise<void> {
+  async copy({ edits, readsAll, overlay, fault }: Omit<ValueOf<typeof copy>, 'kind'>): Promise<void> {
     for (const edit of edits) applyEdit(this.source, edit);
     const [last] = this.points;
     const [name, startedAt] = [`point-${++this.#copies}`, Date.now()];
     const sweep = { after: '', untilBytes: 0 };
+    const paths = overlay === undefined ? [] : separableFolders(this.source).slice(overlay, overlay + 1);
+    const common = { point: name, owner: 'u', endedHosts: [hostname()] };
     const operation = {
+      ...common,
       kind: 'Backup',
-      point: name,
-      owner: 'u',
-      endedHosts: [hostname()],
+      exclude: paths,
       parent: last && !readsAll ? { snapshot: last.snapshot, rereadSince: last.startedAt, sweep } : undefined,
       previous: last?.snapshot,
-      reuse: { digest: last?.digest },
+      reuse: paths.length === 0 ? { digest: last?.digest } : undefined,
     };
     const result = await this.#run(operation, fault, { volume: this.source, environment: SMALL_PACKS });
     if (result?.kind !== 'BackedUp') return;
+    if (paths.length > 0) {
+      const part = { ...common, kind: 'BackupOverlay', base: result.snapshot, paths, files: {} };
+      const added = await this.#run(part, undefined, { volume: this.source });
+      assert(added?.kind === 'BackedUp');
+      result.overlay = { snapshot: added.snapshot, paths };
+    }
     // A snapshot that is used again keeps its tag.
     const tag = result.snapshot === last?.snapshot ? last.name : name;
     this.points.unshift({ ...result, name: tag, startedAt, listing: listTree(this.source) });
@@ -196,11 +233,13 @@ class World {
     else if (damage)
       applyEdit(this.volume.root, { ...damage, ...('keepsTime' in damage && { keepsTime: false }) });
     const { volume } = this;
-    const { snapshot, root } = point;
+    const { snapshot, overlay, root } = point;
     const isHeld = volume.holds === snapshot;
     const operation = {
-      kind: isHeld ? 'Compare' : 'Restore',
+      kind: isHeld && overlay === undefined ? 'Compare' : 'Restore',
       snapshot,
+      overlay,
+      held: volume.held,
       root,
       base: volume.holds,
       mustBeEmpty: request.volume !== 'same',
@@ -208,10 +247,12 @@ class World {
       reread,
       fingerprint: isHeld ? volume.fingerprint : undefined,
       needsTrial: trial !== 'none' && volume.holds !== undefined,
-      isTiny: trial === 'tiny',
+      isTiny: trial === 'tiny' && overlay === undefined,
       files: hasBatches ? Number.MAX_SAFE_INTEGER : undefined,
     };
     if (!isHeld) volume.holds = undefined;
+    volume.held = undefined;
+    const startedAt = Date.now();
     const task = hasBatches ? { memoryBytes: 3 * 5000 } : {};
     const result = await this.#run(
       operation,
@@ -221,7 +262,10 @@ class World {
     );
     if (result?.kind !== 'Restored') return undefined;
     [volume.holds, volume.fingerprint] = [snapshot, result.fingerprint];
-    return { volume: listTree(volume.root), source: point.listing };
+    volume.held = { fingerprint: result.fingerprint, paths: overlay?.paths ?? [] };
+    const entries = walk({ root: volume.root, skipped: [] });
+    const isSelective = !isHeld && entries.some(({ stats }) => stats.ctimeMs < startedAt);
+    return { volume: listTree(volume.root), source: point.listing, isSelective };
   }
 }
 
@@ -234,27 +278,46 @@ const PLAIN = {
   fault: undefined,
 } as const;
 
-test.for(Array.from({ length: HISTORIES }, (_, index) => SEED + index))(
-  'a volume that is reported as restored equals its source, with seed %i',
-  async (seed) => {
-    const [{ first, steps } = { first: [], steps: [] }] = await fc.sample(fc.noBias(history), {
-      seed,
-      numRuns: 1,
-    });
-    const world = new World();
-    // Undisturbed refreshes must succeed, so every history compares at least these two.
-    const last = [
-      { ...PLAIN, age: 0, volume: 'same' },
-      { ...PLAIN, age: 1, volume: 'new' },
-    ] as const;
+const SEEDS = Array.from({ length: HISTORIES }, (_, index) => SEED + index);
 
-    await world.copy({ edits: first, readsAll: true, fault: undefined });
-    for (const [index, next] of [...steps, ...last].entries()) {
-      if (next.kind === 'copy') await world.copy(next);
-      if (next.kind === 'prune') await world.prune(next);
-      const restored = next.kind === 'refresh' ? await world.refresh(next) : undefined;
-      expect(restored?.volume, `step ${index}: ${JSON.stringify(next)}`).toBe(restored?.source);
+test.for(SEEDS)('a volume that is reported as restored equals its source, with seed %i', async (seed) => {
+  const [{ first, steps } = { first: [], steps: [] }] = await fc.sample(fc.noBias(history), {
+    seed,
+    numRuns: 1,
+  });
+  const world = new World();
+  // Undisturbed refreshes must succeed, so every history compares at least these two.
+  const last = [
+    { ...PLAIN, age: 0, volume: 'same' },
+    { ...PLAIN, age: 1, volume: 'new' },
+  ] as const;
+
+  await world.copy({ edits: first, readsAll: true, overlay: undefined, fault: undefined });
+  for (const [index, next] of [...steps, ...last].entries()) {
+    if (next.kind === 'copy') await world.copy(next);
+    if (next.kind === 'prune') await world.prune(next);
+    const restored = next.kind === 'refresh' ? await world.refresh(next) : undefined;
+    expect(restored?.volume, `step ${index}: ${JSON.stringify(next)}`).toBe(restored?.source);
+  }
+  execFileSync('rm', ['-rf', world.home]);
+});
+
+test.for(SEEDS)(
+  'a volume that gets only the changes of each copy equals its source, with seed %i',
+  async (seed) => {
+    const [rounds = []] = await fc.sample(fc.noBias(steady), { seed, numRuns: 1 });
+    const world = new World();
+    writeSmallTree(world.source);
+    let selective = 0;
+
+    for (const [index, { edits, overlay, ...round }] of rounds.entries()) {
+      await world.copy({ edits, readsAll: false, overlay, fault: undefined });
+      const restored = await world.refresh({ ...PLAIN, ...round, volume: 'same' });
+      expect(restored?.volume, `round ${index}: ${JSON.stringify(rounds[index])}`).toBe(restored?.source);
+      if (restored?.isSelective) selective += 1;
     }
+
+    expect(selective).toBeGreaterThan(0);
     execFileSync('rm', ['-rf', world.home]);
   },
 );

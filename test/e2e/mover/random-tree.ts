@@ -1,4 +1,5 @@
 /** Random changes to a file tree. An edit names an entry by its position, so it applies to any tree. */
+import { isUtf8 } from 'node:buffer';
 import { createCipheriv } from 'node:crypto';
 import * as fs from 'node:fs';
 import * as fc from 'fast-check';
@@ -66,6 +67,21 @@ function entriesIn(folder: string): { path: string; stats: fs.Stats }[] {
       const stats = fs.lstatSync(raw(path));
       return [{ path, stats }, ...(stats.isDirectory() ? entriesIn(path) : [])];
     });
+}
+
+/** The folders that a second snapshot can have: their path is text, and no file in them has another name. */
+export const separableFolders = (root: string): string[] =>
+  entriesIn(root)
+    .filter(({ path, stats }) => stats.isDirectory() && isUtf8(raw(path)))
+    .filter(({ path }) => entriesIn(path).every(({ stats }) => !stats.isFile() || stats.nlink === 1))
+    .map(({ path }) => raw(path.slice(root.length + 1)).toString());
+
+/** Gives the edits folders of several depths to work in. */
+export function writeSmallTree(root: string): void {
+  for (const folder of ['a/a', 'a/[a]*?', 'a.b', '!\\x/#x ']) {
+    fs.mkdirSync(`${root}/${folder}`, { recursive: true });
+    for (const file of ['$HOME', ' -\n']) fs.writeFileSync(`${root}/${folder}/${file}`, folder);
+  }
 }
 
 function writeAt(path: Buffer, offset: number, bytes: Buffer): void {

@@ -14,6 +14,7 @@ import {
 } from '../../../hack/harness/mover-process.ts';
 import { waitFor } from '../../../hack/harness/wait.ts';
 import type { MoverResult } from '../../../src/domain/data/mover/task.ts';
+import { fingerprintOf } from '../../../src/mover-pod/fingerprint.ts';
 import { changeSilently, dataPacks } from '../../support/restic-repository.ts';
 import { listTree, writeTree } from './tree.ts';
 
@@ -128,6 +129,61 @@ test('a refresh makes the volume equal to the snapshot, and writes only what cha
 
   expect(second.bytesUploaded).toBeLessThan(first.bytesUploaded / 20);
   expect(await expectRestored(second, { base: first.snapshot })).toBeLessThan(first.bytes / 20);
+});
+
+/** @returns the paths whose inodes the refresh to a new copy has written */
+async function writtenAfter(change: string): Promise<string[]> {
+  const first = await backUp();
+  await expectRestored(first);
+  const held = { fingerprint: fingerprintOf({ root: target, skipped: [] }), paths: [] };
+  const stamp = join(fresh(), 'stamp');
+  execFileSync('sh', ['-ec', `touch ${stamp}; ${change}`], { cwd: source });
+  await expectRestored(await backUp(), { base: first.snapshot, held, needsTrial: true });
+  const written = execFileSync('find', ['.', '-mindepth', '1', '-cnewer', stamp], { cwd: target });
+  return String(written).trim().split('\n').toSorted();
+}
+
+test('a refresh of an intact volume writes only the changed paths and their folders', async () => {
+  const metadataIn = (cwd: string) =>
+    String(execFileSync('sh', ['-c', 'stat -c %y photos photos/2026 private; getfattr -d empty'], { cwd }));
+
+  const written = await writtenAfter(
+    'echo >> photos/2026/7.jpg; rm private/*; setfattr -n user.a -v b empty; ln -sfn empty latest',
+  );
+
+  expect(written).toEqual([
+    './empty',
+    './latest',
+    './photos',
+    './photos/2026',
+    './photos/2026/7.jpg',
+    './private',
+  ]);
+  expect(metadataIn(target)).toBe(metadataIn(source));
+});
+
+test('a file stays hard-linked when the folder of one name is renamed', async () => {
+  fs.linkSync(join(source, 'run'), join(source, 'private/run'));
+
+  expect(await writtenAfter('mv private moved')).toContain('./run');
+});
+
+test('a refresh heals a volume that no longer has its fingerprint', async () => {
+  expect(await writtenAfter(`touch new; rm ${target}/photos/2026/9.jpg`)).toContain('./photos/2026/9.jpg');
+});
+
+test('restic deletes nothing in a folder that it cannot read', async () => {
+  await backUp();
+  const indexes = fs.readdirSync(join(repository, 'index'));
+  fs.writeFileSync(join(source, 'later'), 'only the top directory changes');
+  const copy = await backUp();
+  await expectRestored(copy);
+  for (const name of indexes) fs.rmSync(join(repository, 'index', name));
+
+  const result = await start(restoreOf(copy, { base: copy.snapshot }), { volume: target }).result();
+
+  expect(result).toMatchObject({ reason: 'RepositoryDamaged' });
+  expect(fs.readdirSync(join(target, 'photos/2026'))).toHaveLength(100);
 });
 
 test('a volume of unknown content is compared byte by byte', async () => {
@@ -361,7 +417,7 @@ test('a comparison with a snapshot whose directories cannot be read leaves the v
   await expectRestored(copy);
   for (const name of indexes) fs.rmSync(join(repository, 'index', name));
 
-  const result = await start(restoreOf(copy, { kind: 'Compare', base: copy.snapshot }), {
+  const result = await start(restoreOf(copy, { kind: 'Compare', base: copy.snapshot, needsTrial: true }), {
     volume: target,
   }).result();
 

@@ -156,6 +156,8 @@ const restore = z.object({
   root: rootDirectory,
   /** The snapshot that the volume was last made equal to. Absent: its content is unknown. */
   base: snapshotId.optional(),
+  /** The fingerprint and the overlay's paths that it had then. If it still has the former, only the changes are written. */
+  held: z.object({ fingerprint: z.string(), paths: z.array(volumePath) }).optional(),
   /** Refuse a volume that has files, because they may belong to another application. */
   mustBeEmpty: z.boolean(),
   /** An older volume of the same PVC is mounted. Its files are copied first, to download less. */

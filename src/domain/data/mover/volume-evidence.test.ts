@@ -7,6 +7,7 @@ import {
   evidenceBeforeFill,
   evidenceOf,
   evidencePatch,
+  heldState,
   sameContentPatch,
   sliceToReread,
 } from './volume-evidence.ts';
@@ -82,4 +83,23 @@ test('after a fill that did not finish, the next refresh compares all content, b
   expect(sliceToReread(killed, reread, bytes, now)).toEqual(WHOLE);
   expect(sliceToReread(evidenceOf(staged(evidencePatch(killed)), now), reread, bytes, now)).toEqual(WHOLE);
   expect(sliceToReread(killed, undefined, bytes, now)).toBeUndefined();
+});
+
+test('a refresh may write only the changes if the last task has finished, and its overlay is known', () => {
+  const overlay = { snapshot: 'o', paths: ['wal'] };
+  const copy = {
+    snapshot: 'a',
+    overlay,
+    bytes: 1,
+    sample: { files: 1, hashes: [], encrypted: 0, modifiedAt: 0 },
+  };
+  const restored = { kind: 'Restored', snapshot: 'a', bytesWritten: 0, fingerprint: 'f' } as const;
+  const before = { rotation, isTrusted: true } as const;
+  const evidence = afterRestored(before, restored, copy);
+  const interrupted = staged({ ...evidencePatch(evidence), [FILLING_ANNOTATION]: 'a' });
+
+  expect(heldState(evidence, 'a')).toEqual({ fingerprint: 'f', paths: ['wal'] });
+  expect(heldState(evidence, 'b')).toBeUndefined();
+  expect(heldState(evidenceBeforeFill(interrupted, instant(9)), 'a')).toBeUndefined();
+  expect(heldState(afterRestored(before, restored, { ...copy, snapshot: 'b' }), 'a')).toBeUndefined();
 });

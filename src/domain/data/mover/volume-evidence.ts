@@ -9,7 +9,7 @@ import type { ResticCopy } from '../../objects/point-format/point.ts';
 import { diskFormat } from './disk-format.ts';
 import { FILLING_ANNOTATION, HOLDS_ANNOTATION } from './fill-journal.ts';
 import { afterSlice, dueSlice, firstRotation, rotation, WHOLE } from './rotation.ts';
-import type { MoverResult, Slice } from './task.ts';
+import type { MoverResult, RestoreOperation, Slice } from './task.ts';
 
 const ANNOTATION = 'antipode.dev/read-back';
 
@@ -147,6 +147,16 @@ export function afterRestored(
     ...((before.isTrusted === true || reread?.count === 1) && { isTrusted: true }),
     equal: fingerprint === undefined ? undefined : { ...known, snapshot, fingerprint },
   };
+}
+
+/** @returns undefined unless the volume's last task made it equal to `base`, and its overlay is known */
+export function heldState(
+  { equal, isTrusted }: VolumeEvidence,
+  base: string | undefined,
+): RestoreOperation['held'] {
+  // The summary and the overlay are recorded together.
+  if (isTrusted !== true || equal?.summary === undefined || equal.snapshot !== base) return undefined;
+  return { fingerprint: equal.fingerprint, paths: equal.overlay?.paths ?? [] };
 }
 
 /** The snapshots from which the blocks of a device are. Empty if that is not known. */

@@ -17,6 +17,7 @@ import {
   evidenceBeforeFill,
   evidencePatch,
   heldSnapshots,
+  heldState,
   namesOfContent,
   sliceToReread,
   withAttempt,
@@ -179,6 +180,7 @@ async function launch(
     overlay: restic.overlay,
     root,
     base: base !== snapshot && isTiny(restic) ? undefined : base,
+    held: heldState(evidence, base),
     // A planned move still has its source, and its application may be down.
     needsTrial: heldContent(staged) !== undefined && staging.isPlannedMove !== true,
     isTiny: restic.overlay === undefined && isTiny(restic),
