@@ -157,7 +157,8 @@ async function* files(
   const place = deps.storePlace(inStoreOf(spec, chosen.store));
   const connect = await connector(place, keyring, { secrets, name: undefined }, signal);
   if (typeof connect === 'string') throw new InspectError(connect);
-  const source = { connection: connect(restic.repository), snapshot: restic.snapshot, readSnapshot };
+  const { repository, snapshot, overlay } = restic;
+  const source = { connection: connect(repository), snapshot, overlay, readSnapshot };
   yield* (action === 'List' ? listFolder : readFile)(source, path, signal);
 }
 

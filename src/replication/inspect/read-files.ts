@@ -8,6 +8,7 @@ import { parseJson } from '../../api/fields.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
 import { type FileEntry, fileEntry } from '../../domain/data/mover/file-list.ts';
 import type { Connection } from '../../domain/data/mover/task.ts';
+import type { ResticCopy } from '../../domain/objects/point-format/point.ts';
 import { InspectError, NoSuchPathError } from './error.ts';
 import { listedName, nameMatcher, unquotedName } from './file-names.ts';
 import { folderMark, mayBeArchive, type Peeked, peek } from './folder-archive.ts';
@@ -125,6 +126,8 @@ export interface SnapshotRequest {
   readonly command: 'tree' | 'dump';
   readonly connection: Connection;
   readonly snapshot: string;
+  /** Its paths are read from it: `snapshot` lacks them, or has a copy that may be inconsistent. */
+  readonly overlay?: ResticCopy['overlay'];
   /** Absolute, from the top of the volume. */
   readonly path: Buffer;
 }
@@ -132,7 +135,7 @@ export interface SnapshotRequest {
 /** Yields the output of `restic cat tree` or `restic dump`. @throws NoSuchPathError, InspectError */
 export type ReadSnapshot = (request: SnapshotRequest, signal: AbortSignal) => AsyncIterable<Uint8Array>;
 
-export interface FileSource extends Pick<SnapshotRequest, 'connection' | 'snapshot'> {
+export interface FileSource extends Pick<SnapshotRequest, 'connection' | 'snapshot' | 'overlay'> {
   readonly readSnapshot: ReadSnapshot;
 }
 

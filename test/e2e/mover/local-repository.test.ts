@@ -11,7 +11,7 @@ import { parseFileList } from '../../../src/domain/data/mover/file-list.ts';
 import { fingerprintOf } from '../../../src/mover-pod/fingerprint.ts';
 import { printableName } from '../../../src/replication/inspect/file-names.ts';
 import { folderMark } from '../../../src/replication/inspect/folder-archive.ts';
-import { listFolder, readFile } from '../../../src/replication/inspect/read-files.ts';
+import { type FileSource, listFolder, readFile } from '../../../src/replication/inspect/read-files.ts';
 import { resticReader } from '../../../src/replication/inspect/system-restic.ts';
 import { listTree } from './tree.ts';
 
@@ -35,10 +35,11 @@ async function backUp(more: object = {}) {
   return result;
 }
 
-async function browse(id?: string) {
+async function browse(id?: string, overlay?: FileSource['overlay']) {
   const snapshot = id ?? (await backUp()).snapshot;
   const from = {
     snapshot,
+    overlay,
     connection: { url: repository, password: PASSWORD },
     readSnapshot: resticReader({ PATH }),
   };
@@ -151,6 +152,16 @@ describe('downloads', () => {
 
     expect(await list('/')).toMatchObject([{ path: '/file' }]);
     expect(String(await download('file'))).toBe('data');
+  });
+
+  test("an overlay's paths are read from it", async () => {
+    shell('printf torn > db; printf other > db2');
+    const { snapshot: base } = await backUp();
+    shell('printf consistent > db');
+    const { snapshot } = await backUp({ kind: 'BackupOverlay', base, paths: ['db'], files: {} });
+    const { download } = await browse(base, { snapshot, paths: ['db'] });
+
+    expect([await download('db'), await download('db2')].map(String)).toEqual(['consistent', 'other']);
   });
 
   test('each name is downloaded as it is listed or typed', async () => {
