@@ -2,7 +2,6 @@
 import { createHash } from 'node:crypto';
 import { lstatSync, mkdirSync, statfsSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { isDeepStrictEqual } from 'node:util';
 import { numberAt, textAt } from '../api/fields.ts';
 import { firstFew } from '../domain/base/first-few.ts';
 import { isSmallCopy } from '../domain/data/mover/daily-read.ts';
@@ -14,13 +13,11 @@ import {
   type SqliteFiles,
   type SqliteOutcome,
 } from '../domain/data/mover/task.ts';
-import { BusyFolders, BYTES_PER_FILE } from './busy-folders.ts';
 import { findMissingPacks } from './check.ts';
 import {
   excludeOption,
   flush,
   ifAccessible,
-  isWithin,
   joined,
   LOST_AND_FOUND,
   topLevel,
@@ -33,8 +30,8 @@ import { REPLACES_TAG } from './replacement.ts';
 import {
   EXIT,
   failureOf,
-  haveSameTree,
   isVanished,
+  query,
   type Restic,
   type ResticRun,
   type RunOptions,
@@ -54,10 +51,7 @@ export interface BackupPlace extends SqlitePlace {
   readonly onWarning: (message: string) => void;
 }
 
-/** `omitted` has the busy folders, which the snapshot lacks. */
-type BaseResult = MoverResult & { readonly omitted?: readonly string[] };
-
-export async function backUp(operation: BackupOperation, place: BackupPlace): Promise<BaseResult> {
+export async function backUp(operation: BackupOperation, place: BackupPlace): Promise<MoverResult> {
   const { restic, volume } = place;
   const { replaces } = operation;
   if (replaces !== undefined && replaces.fingerprint !== fingerprintOf(asSource(volume, operation.exclude)))
@@ -71,26 +65,24 @@ export async function backUp(operation: BackupOperation, place: BackupPlace): Pr
 
   const surveyed = surveyOrFailure(volume, operation);
   if ('reason' in surveyed) return (await checking) ?? surveyed;
-  const { source, bytes, sampler, recent, sweeper, omitted } = surveyed;
+  const { source, bytes, sampler, recent, sweeper } = surveyed;
 
   const swept = sweeper?.patterns ?? [];
   const sample = sampler.sample(volume, place.onWarning);
-  const isSmall = operation.busy === undefined && isSmallCopy(bytes, sample.files);
+  const isSmall = isSmallCopy(bytes, sample.files);
   // A small volume needs little memory too, so its copy does not wait for the check.
   const problem = isSmall ? undefined : await checking;
   if (problem !== undefined) return problem;
-  const skipped = [...source.skipped, ...omitted];
-  const cwd = hasEntriesToStore({ root: volume, skipped }) ? volume : placeholderIn(place.scratch);
+  const cwd = hasEntriesToStore(source) ? volume : placeholderIn(place.scratch);
   const args = [
     '.',
-    ...skipped.map((name) => excludeOption(join(volume, name))),
+    ...source.skipped.map((name) => excludeOption(join(volume, name))),
     ...(operation.hasNewInodes === true ? ['--ignore-inode'] : []),
     ...(replaces === undefined ? [] : [`--tag=${REPLACES_TAG}${replaces.snapshot}`]),
   ];
   const described = {
     sample,
     flushedAt,
-    ...(omitted.length > 0 && { omitted, bytes }),
     ...(sweeper && { sweptTo: sweeper.position }),
   };
   const { reuse, previous: snapshot } = operation;
@@ -100,22 +92,17 @@ export async function backUp(operation: BackupOperation, place: BackupPlace): Pr
     return content === undefined ? undefined : `${surveyed.metadata}${content}`;
   };
   const digest = digestNow();
-  const sweep = operation.parent?.sweep;
-  // A part of the daily read waits for the next whole copy, while it costs less than that does.
-  const mayWait = omitted.length > 0 && sweep?.untilBytes !== undefined;
-  const isSwept = swept.length === 0 || (mayWait && (sweeper?.bytes ?? 0) <= sample.files * BYTES_PER_FILE);
-  const isRead = isSmall || (operation.parent !== undefined && recent.size === 0 && isSwept);
+  const isRead = isSmall || (operation.parent !== undefined && recent.size + swept.length === 0);
   if (snapshot !== undefined && digest !== undefined && digest === reuse?.digest && isRead) {
     // A dry run takes no lock. It reads the index and the folders, and counts the data that the index lacks.
     const dry = [...args, '--dry-run', `--parent=${snapshot}`];
     const run =
-      (isSmall || omitted.length > 0) && reuse.isStored === true
+      isSmall && reuse.isStored === true
         ? undefined
         : await saveSnapshot(operation, dry, restic, { cwd, progress: { bytesTotal: bytes } });
     if (run === undefined || (run.code === EXIT.ok && numberAt(run.summary, 'data_added') === 0)) {
       const same = { snapshot, root: await rootOf(place), bytes, bytesUploaded: 0, isUnchanged: true };
-      const unread = { digest, sweptTo: sweep?.after, wasFullRead: isSmall };
-      return (await checking) ?? { kind: 'BackedUp', ...same, ...described, ...unread };
+      return (await checking) ?? { kind: 'BackedUp', ...same, ...described, wasFullRead: isSmall };
     }
   }
   const parent = isSmall ? undefined : await parentWithout(recent, swept, operation.parent?.snapshot, place);
@@ -137,8 +124,6 @@ export async function backUp(operation: BackupOperation, place: BackupPlace): Pr
   const foundMeanwhile = await checking;
   if (foundMeanwhile !== undefined)
     return { ...foundMeanwhile, discard: [textAt(run.summary, 'snapshot_id') ?? []].flat() };
-  // An upload of nothing is not enough: the volume may have returned to an earlier state.
-  const mayBeSame = result.kind === 'BackedUp' && snapshot !== undefined && result.bytesUploaded === 0;
   return result.kind === 'BackedUp'
     ? {
         ...result,
@@ -147,7 +132,7 @@ export async function backUp(operation: BackupOperation, place: BackupPlace): Pr
         ...(digest !== undefined && digest === digestNow() && { digest }),
         bytesUploaded: result.bytesUploaded + uploaded,
         ...(sqlite && { sqlite }),
-        ...(mayBeSame && (await haveSameTree(restic, [snapshot, result.snapshot])) && { isUnchanged: true }),
+        ...((await isUnchanged(result, operation, restic)) && { isUnchanged: true }),
       }
     : result;
 }
@@ -178,6 +163,18 @@ async function saveWithSqlite(files: SqliteFiles, first: FirstAttempt, place: Ba
   };
   const { run, ...sqlite } = await copyWithSqlite(files, { copy: () => first.save(parent), reread }, place);
   return { run, sqlite, uploaded, replaced: [...replaced] };
+}
+
+/** An upload of nothing is not enough: the volume may have returned to an earlier state. */
+async function isUnchanged(
+  { snapshot, bytesUploaded }: Extract<MoverResult, { kind: 'BackedUp' }>,
+  { previous }: BackupOperation,
+  restic: Restic,
+): Promise<boolean> {
+  if (previous === undefined || bytesUploaded > 0) return false;
+  const { value } = await query(restic, ['snapshots', previous, snapshot]);
+  const [before, after] = Array.isArray(value) ? value.map((found) => textAt(found, 'tree')) : [];
+  return before !== undefined && before === after;
 }
 
 /** Stores the targets among the flags, and creates the repository if there is none. */
@@ -261,43 +258,34 @@ async function rootOf({ volume, onWarning }: BackupPlace) {
 function surveyOrFailure(root: string, operation: BackupOperation) {
   try {
     const source = asSource(root, operation.exclude);
-    const { paths = [], limit = 0 } = operation.busy ?? {};
-    const first = survey(source, operation, paths);
-    const chosen = first.folders?.choose(paths, limit) ?? [];
-    return { source, ...(isDeepStrictEqual(chosen, paths) ? first : survey(source, operation, chosen)) };
+    return { source, ...survey(source, operation) };
   } catch (error) {
     if (!(error instanceof Error && 'syscall' in error)) throw error;
     return failure('Unreadable', error.message.replace(root, ''));
   }
 }
 
-/** The size and the sample cover the omitted folders too. */
-function survey(volume: Volume, { parent, busy }: BackupOperation, omitted: readonly string[]) {
+function survey(volume: Volume, { parent }: BackupOperation) {
   const { rereadSince = Number.POSITIVE_INFINITY, sweep } = parent ?? {};
   const found = {
     bytes: 0,
     sampler: new FileSampler(),
     recent: new Set<string>(),
     sweeper: sweep && new Sweeper(sweep),
-    folders: busy && new BusyFolders(rereadSince, volume.skipped),
   };
   const root = statSync(volume.root);
-  const hash = createHash('sha256').update(metadataOf(root) + omitted.join('\0'));
-  const names = omitted.map((path) => Buffer.from(path).toString('latin1'));
+  const hash = createHash('sha256').update(metadataOf(root));
   for (const { path, stats } of walk(volume)) {
-    found.folders?.add({ path, stats });
-    const isStored = names.length === 0 || !isWithin(path.toString('latin1', 1), names);
-    if (isStored) hash.update(path).update(metadataOf(stats));
+    hash.update(path).update(metadataOf(stats));
     if (!stats.isFile()) continue;
-    if (isStored) found.sweeper?.add(path, found.bytes, stats.size);
+    found.sweeper?.add(path, found.bytes);
     found.bytes += stats.size;
     found.sampler.add(path, stats);
-    if (!isStored) continue;
     // A flush covers one file system, and only a sweep finds a file whose mtime was set back.
     const isSuspect = parent && !sweep && (stats.ctimeMs >= rereadSince || stats.dev !== root.dev);
     if (isSuspect || stats.mtimeMs >= rereadSince) found.recent.add(patternFor(path));
   }
-  return { ...found, omitted, metadata: hash.digest('base64') };
+  return { ...found, metadata: hash.digest('base64') };
 }
 
 /**

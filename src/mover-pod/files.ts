@@ -31,7 +31,7 @@ export interface Volume {
 
 /** Whether a path is one of the others, or is below one. */
 export const isWithin = (path: string, others: readonly string[]): boolean =>
-  others.some((other) => path.startsWith(other) && (path[other.length] ?? '/') === '/');
+  others.some((other) => `${path}/`.startsWith(`${other}/`));
 
 /** The restic pattern for exactly this absolute path, whatever characters it has. */
 export const literalPattern = (path: string): string => path.replaceAll(/[\\*?[\]]/g, '\\$&');

@@ -1,6 +1,6 @@
 /**
- * Completes a copy with a second snapshot. That has the log of a database's online backup, together with files that must
- * exist only in the copy, or the folders in which a large volume keeps changing. The application's volume is never written.
+ * Completes a database's online backup. The volume was copied without its log, which is stored here as a second
+ * snapshot, together with files that must exist only in the copy. The application's volume is never written.
  */
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -13,8 +13,7 @@ import {
 } from '../domain/data/mover/task.ts';
 import { type BackupPlace, backUp, OVERLAY_TAG, parentWithout, resultOf, saveSnapshot } from './backup.ts';
 import { MoverError } from './error.ts';
-import { ifAccessible, joined, walk } from './files.ts';
-import { metadataOf } from './fingerprint.ts';
+import { joined, walk } from './files.ts';
 import { readAttributes, writeAttributes } from './root-attributes.ts';
 import { patternFor } from './sweep.ts';
 
@@ -24,50 +23,20 @@ const MAX_READS = 100;
 /** Returns a name for a path of the volume that the application can no longer redirect. */
 type Pin = (path: string) => string;
 
-/** Copies a volume, and adds its busy folders, or the local copies of the SQLite files that have changed meanwhile. */
+/** Copies a volume, and adds the local copies of the SQLite files that have changed meanwhile. */
 export async function backUpWithCopies(operation: BackupOperation, place: BackupPlace): Promise<MoverResult> {
-  const { omitted: busy = [], ...base } = await backUp(operation, place);
+  const base = await backUp(operation, place);
   const paths = [...place.copies.keys()];
-  if (base.kind !== 'BackedUp' || paths.length + busy.length === 0) return base;
+  if (base.kind !== 'BackedUp' || paths.length === 0) return base;
   // An empty journal replaces the one that restic may have read, which SQLite would roll back into the copy.
   const files = Object.fromEntries(paths.map((path) => [`${path}-journal`, '']));
   const parts = { base: base.snapshot, parent: undefined, paths, files };
-  const added = await (busy.length > 0
-    ? saveFolders({ ...operation, ...parts, paths: busy }, place)
-    : saveOverlay({ ...operation, ...parts, kind: 'BackupOverlay' }, place));
-  if (added.kind === 'Failed') {
-    const own = [base.snapshot].filter((id) => id !== operation.previous);
-    const discard = [own, base.discard ?? [], added.discard ?? []].flat();
-    if (busy.length === 0 || !['Unreadable', 'ResticFailed'].includes(added.reason))
-      return { ...added, discard };
-    // A busy folder may have been deleted since the survey.
-    const whole = await backUp({ ...operation, busy: undefined }, place);
-    if (whole.kind !== 'BackedUp' && whole.kind !== 'Failed') return whole;
-    return { ...whole, discard: [...discard, ...(whole.discard ?? [])] };
-  }
+  const added = await saveOverlay({ ...operation, ...parts, kind: 'BackupOverlay' }, place);
+  if (added.kind === 'Failed')
+    return { ...added, discard: [base.snapshot, base.discard ?? [], added.discard ?? []].flat() };
   if (added.kind !== 'BackedUp') return added;
-  const overlay = { snapshot: added.snapshot, paths: [...busy, ...paths, ...Object.keys(files)] };
+  const overlay = { snapshot: added.snapshot, paths: [...paths, ...Object.keys(files)] };
   return { ...base, overlay, isUnchanged: false, bytesUploaded: base.bytesUploaded + added.bytesUploaded };
-}
-
-/** Every file is read, which also finds writes through mmap. */
-async function saveFolders(
-  operation: BackupOperation & { readonly base: string; readonly paths: readonly string[] },
-  place: BackupPlace,
-): Promise<MoverResult> {
-  const { restic, volume } = place;
-  // restic follows a link above a target, which could lead it to the Pod's credentials.
-  const above = ['.', ...operation.paths.flatMap(foldersAbove)].map((path) => join(volume, path));
-  const stateOf = (path: string) =>
-    ifAccessible(() => fs.lstatSync(path).isDirectory() && metadataOf(fs.lstatSync(path)));
-  const before = above.map(stateOf);
-  const targets = operation.paths.map((path) => `./${path}`);
-  const args = ['--force', `--tag=${OVERLAY_TAG}${operation.base}`, ...targets];
-  const run = await saveSnapshot(operation, args, restic, { cwd: volume, progress: {} });
-  const result = await resultOf(run, place, true, []);
-  const isUnmoved = above.every((path, index) => before[index] && before[index] === stateOf(path));
-  if (result.kind !== 'BackedUp' || isUnmoved) return result;
-  return { ...failure('Unreadable', 'a folder was moved during the copy'), discard: [result.snapshot] };
 }
 
 export async function saveOverlay(operation: OverlayOperation, place: BackupPlace): Promise<MoverResult> {

@@ -7,7 +7,7 @@ import { tmpdir, totalmem } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { parseJson } from '../../api/fields.ts';
-import { ifAccessible } from '../../mover-pod/files.ts';
+import { ifAccessible, isWithin } from '../../mover-pod/files.ts';
 import { intactReplacement, REPLACES_TAG } from '../../mover-pod/replacement.ts';
 import { environmentOf, flagsOf } from '../../mover-pod/restic.ts';
 import { onAbort } from '../../system/runtime/deadline.ts';
@@ -25,7 +25,7 @@ export const resticReader = (environment: NodeJS.ProcessEnv): ReadSnapshot =>
         ? run(['cat', 'tree'], Buffer.concat([Buffer.from(`${id}:`), path]))
         : run(['dump', id], path);
     try {
-      yield* read(overlay ?? snapshot);
+      yield* read(overlay && isWithin(path.toString('utf8', 1), overlay.paths) ? overlay.snapshot : snapshot);
     } catch (error) {
       if (!(error instanceof NoSuchSnapshotError)) throw error;
       const tagged = await text(

@@ -4,7 +4,7 @@ import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buffer, text } from 'node:stream/consumers';
-import { afterAll, assert, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { ADD_ON_TIMEOUT_MS } from '../../../hack/harness/add-on.ts';
 import { PASSWORD, pathWithRestic, startMover } from '../../../hack/harness/mover-process.ts';
 import { parseFileList } from '../../../src/domain/data/mover/file-list.ts';
@@ -162,33 +162,6 @@ describe('downloads', () => {
     const { download } = await browse(base, { snapshot, paths: ['db'] });
 
     expect([await download('db'), await download('db2')].map(String)).toEqual(['consistent', 'other']);
-  });
-
-  test('busy folders are listed, downloaded and restored by plain restic with the other files', async () => {
-    shell('mkdir -p site/{a,new,z}; truncate -s 9M site/{a,z}/old; setfattr -n user.a -v b site');
-    const { snapshot, overlay } = await backUp({ busy: { paths: ['site/new'], limit: 100 } });
-    assert(overlay !== undefined);
-    shell('printf fresh > site/new/page');
-    const added = await backUp({ busy: { paths: overlay.paths, limit: 100 } });
-    const { list, download } = await browse(added.snapshot, added.overlay);
-    const [plain, unpacked] = [fresh(), fresh()];
-
-    for (const id of [snapshot, added.overlay?.snapshot])
-      shell(
-        `RESTIC_PASSWORD=${PASSWORD} PATH=${PATH} restic -r ${repository} --no-cache restore ${id} -t .`,
-        plain,
-      );
-    execFileSync('tar', ['x'], { cwd: unpacked, input: await download('site') });
-
-    expect(listTree(join(plain, 'site'))).toBe(listTree(join(source, 'site')));
-    shell(`diff -r . ${unpacked}; getfattr -n user.a ${plain}/site`);
-    expect((await list('site')).map(({ path }) => path).toSorted()).toEqual([
-      '/site/a',
-      '/site/new',
-      '/site/z',
-    ]);
-    expect(await list('/')).toMatchObject([{ path: '/site' }]);
-    expect(String(await download('site/new/page'))).toBe('fresh');
   });
 
   test('each name is downloaded as it is listed or typed', async () => {

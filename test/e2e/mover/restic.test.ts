@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, assert, beforeAll, beforeEach, expect, test } from 'vitest';
+import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { ADD_ON_TIMEOUT_MS } from '../../../hack/harness/add-on.ts';
 import {
   type MoverOptions,
@@ -184,47 +184,6 @@ test('restic deletes nothing in a folder that it cannot read', async () => {
 
   expect(result).toMatchObject({ reason: 'RepositoryDamaged' });
   expect(fs.readdirSync(join(target, 'photos/2026'))).toHaveLength(100);
-});
-
-test('the files beside an overlay are copied again if they change at any time, or their daily read must end', async () => {
-  const first = await backUp({ busy: { paths: ['private'], limit: 10 }, reuse: {} });
-  const next = (sweep: object) =>
-    backUp({
-      busy: { paths: ['private'], limit: 10 },
-      previous: first.snapshot,
-      reuse: { digest: first.digest, isStored: true },
-      // As if the node's clock had stepped back, no file counts as recent.
-      parent: {
-        snapshot: first.snapshot,
-        rereadSince: Number.MAX_SAFE_INTEGER,
-        sweep: { after: '', ...sweep },
-      },
-    });
-  fs.writeFileSync(join(source, 'private/new'), 'data');
-
-  const kept = await next({ untilBytes: 100_000 });
-  expect(kept).toMatchObject({ snapshot: first.snapshot, sweptTo: '', sample: { files: 105 } });
-  await expectRestored(kept, { overlay: kept.overlay });
-  expect((await next({})).snapshot).not.toBe(first.snapshot);
-
-  changeSilently(join(source, 'photos/2026/7.jpg'));
-  const changed = await next({ untilBytes: 0 });
-  await expectRestored(changed, { overlay: changed.overlay });
-});
-
-test('a busy folder that is deleted during the copy leads to a copy without an overlay', async () => {
-  const spy = fresh();
-  const script = `#!/bin/sh\ncase "$*" in *overlay=*) rm -r ${source}/private;; esac\nPATH='${PATH}' exec restic "$@"`;
-  fs.writeFileSync(join(spy, 'restic'), script, { mode: 0o755 });
-  const options = { volume: source, wrapper: ['env', `PATH=${spy}:${PATH}`] };
-
-  const copy = await start(backupOf({ busy: { paths: ['private'], limit: 10 } }), options).result();
-
-  assert(copy.kind === 'BackedUp' && copy.overlay === undefined, JSON.stringify(copy));
-  expect(fs.readdirSync(join(repository, 'snapshots')).toSorted()).toEqual(
-    [copy.snapshot, ...(copy.discard ?? [])].toSorted(),
-  );
-  await expectRestored(copy);
 });
 
 test('a volume of unknown content is compared byte by byte', async () => {

@@ -130,7 +130,7 @@ function survey(source: Files, { parent }: BackupOperation) {
   let offset = 0;
   for (const [path, { bytes, modifiedAt }] of source) {
     const before = sweeper?.position;
-    sweeper?.add(Buffer.from(`/${path}`), offset, bytes);
+    sweeper?.add(Buffer.from(`/${path}`), offset);
     offset += bytes;
     if (sweeper?.position !== before || modifiedAt >= (parent?.rereadSince ?? 0)) reread.add(path);
   }

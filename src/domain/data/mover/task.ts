@@ -116,11 +116,6 @@ const backup = z.object({
       base: z.object({ snapshot: snapshotId, digest: z.string() }).optional(),
     })
     .optional(),
-  /**
-   * Lets the mover put busy folders into an overlay, if that costs at most as much as reading `limit` small files.
-   * `previous` lacks `paths`, and the digest omits the overlay's.
-   */
-  busy: z.object({ paths: z.array(volumePath), limit: z.number() }).optional(),
   /** Writes mapped pages back first. It fails on a file system where that proves nothing. */
   flush: z.boolean().optional(),
   /** Literal paths below the top directory. */
@@ -355,7 +350,7 @@ export const moverResult = z.discriminatedUnion('kind', [
     sweptTo: z.string().optional(),
     wasRepaired: z.boolean().optional(),
     sqlite: sqliteOutcome.optional(),
-    /** Busy folders, or the consistent copies of SQLite files, which replace those in `snapshot`. */
+    /** The consistent copies of SQLite files, which replace those in `snapshot`. */
     overlay: overlay.optional(),
     discard,
   }),

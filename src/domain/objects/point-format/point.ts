@@ -109,7 +109,7 @@ export const resticCopy = z.object({
   /** Path below `antipode/volumes/`. */
   repository: z.string().regex(/^[a-z0-9][-a-z0-9.]*\/[a-z0-9][-a-z0-9.]*$/),
   snapshot: z.string().regex(/^[0-9a-f]{64}$/),
-  /** Busy folders, or the log of a database's online backup. The database refuses to start from `snapshot` alone. */
+  /** The log of a database's online backup. The database refuses to start from `snapshot` alone. */
   overlay: overlay.optional(),
   /**
    * If later copies may add only a log to the files of `snapshot`: the digest of those that no log restores, when they
@@ -120,8 +120,6 @@ export const resticCopy = z.object({
   sameAs: z.string().optional(),
   /** The digest of the volume when the snapshot was made, the point that is in its tag, and the time (RFC 3339). */
   origin: z.object({ digest: z.string(), point: z.string(), at: z.string() }).optional(),
-  /** With busy folders: index files that list all data of `snapshot`, by the beginnings of their IDs. */
-  indexes: z.array(z.string()).optional(),
   /** The public half of the recovery key, which identifies the key that decrypts it. */
   key: z.string(),
   /** A copy of files has `root`, and a copy of a device has `blocks`. Earlier releases thus refuse the latter. */

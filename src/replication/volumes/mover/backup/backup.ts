@@ -48,7 +48,6 @@ import {
   whyViewIsOrphaned,
 } from '../source-volumes.ts';
 import { type BlockPlan, blockOperation, planBlocks, recordBlocks } from './block-backup.ts';
-import { type BusyPlan, indexesIn, planBusy } from './busy-overlay.ts';
 import { type Placement, placementOf, type VolumeInUse } from './placement.ts';
 import { readerFor, runInReader } from './waiting-reader.ts';
 
@@ -124,13 +123,9 @@ export function backUp(
       overlay === undefined && parent !== undefined
         ? await surveyRepository({ repository, last: parent.restic, waiting }, access, signal)
         : {};
-    const place = { ...survey, store: mover.store, point: context.point };
-    // Every file of a clone with new inodes counts as changed.
-    const maySplit = parent && request.mayReuse === true && request.clone?.properties.clone !== 'FileCopy';
-    const busy = maySplit ? await planBusy(parent.restic, isRecent(parent, startedAt), place, signal) : {};
     const copy = async (wanted?: BackupOperation['integrity']) => {
       const integrity = wanted === 'Check' && survey.state !== undefined ? undefined : wanted;
-      const attempt = { ...request, ...survey, ...busy, integrity, startedAt, plan };
+      const attempt = { ...request, ...survey, integrity, startedAt, plan };
       return (
         (await runIfWaiting(attempt, placement, access, context, signal)) ??
         withCleanup(access, selector, signal, () => run(attempt, placement, access, context, signal))
@@ -138,9 +133,6 @@ export function backUp(
     };
     // The first part of an online backup has just checked the repository.
     const result = await (overlay === undefined ? withHealing(mover, repository, signal, copy) : copy());
-    const isKept = typeof result === 'object' && result.kind === 'BackedUp' && result.snapshot === busy.kept;
-    if (busy.kept !== undefined && !isKept)
-      await mover.store.remove(snapshotKey(repository, busy.kept), signal);
     if (typeof result === 'string') return result;
     // Deleting its file is all that `restic forget` does, and needs no exclusive lock this way.
     for (const snapshot of 'discard' in result ? (result.discard ?? []) : [])
@@ -187,19 +179,19 @@ export function backUp(
       parent?.restic.overlay === undefined &&
       isDeepStrictEqual(root, parent?.restic.root);
     if (isReused && survey.state !== undefined) waiting?.confirmed.add(survey.state);
-    const { digest } = result;
-    const at = (isKept && parent?.restic.origin?.at) || toRfc3339(startedAt);
-    const own = digest === undefined ? undefined : { digest, point: context.point, at };
-    const origin = isReused ? parent.restic.origin : own;
-    const vouched = isKept && busy.isStored === true ? parent?.restic.indexes : undefined;
-    const indexes = own && result.overlay && (vouched ?? (await indexesIn(repository, mover.store, signal)));
+    const origin = isReused
+      ? parent.restic.origin
+      : result.digest !== undefined && {
+          digest: result.digest,
+          point: context.point,
+          at: toRfc3339(startedAt),
+        };
     const restic = {
       repository,
       snapshot,
       ...(result.overlay && { overlay: result.overlay }),
       ...(result.unloggedDigest && { replay: { digest: result.unloggedDigest, since: startedAt, bytes: 0 } }),
       ...(origin && { origin }),
-      ...(indexes && { indexes }),
       ...(isSame && parent && { sameAs: contentIdOf(parent.restic) }),
       key: keyOfRepository(repository, keyring).id,
       ...(plan === undefined
@@ -218,7 +210,7 @@ export function backUp(
   });
 }
 
-interface Attempt extends BackupRequest, Pick<BackupOperation, 'integrity'>, Survey, BusyPlan {
+interface Attempt extends BackupRequest, Pick<BackupOperation, 'integrity'>, Survey {
   readonly startedAt: Instant;
   readonly plan: BlockPlan | undefined;
 }
@@ -323,7 +315,6 @@ async function run(
 }
 
 type FileRequest = OnlinePart &
-  BusyPlan &
   Pick<Attempt, 'parent' | 'exclude' | 'clone' | 'isFullRead' | 'mayReuse' | 'isStored' | 'integrity'> & {
     readonly readAhead?: BackupOperation['parent'];
   };
@@ -334,8 +325,7 @@ export function fileOperation(request: FileRequest, now: Instant) {
     return {
       kind: 'Backup' as const,
       parent: parentOf(request, now),
-      previous: request.kept ?? parent?.restic.snapshot,
-      busy: request.busy,
+      previous: parent?.restic.snapshot,
       reuse: reuseOf(request, now),
       exclude: [...exclude, ...omit],
       logged: logged && {
@@ -359,13 +349,9 @@ export function fileOperation(request: FileRequest, now: Instant) {
   };
 }
 
-const isRecent = (copy: EarlierCopy | undefined, now: Instant): boolean =>
-  Math.abs(now - (fromRfc3339(copy?.restic.origin?.at ?? '') ?? 0)) < REUSE_FOR;
-
-function reuseOf({ mayReuse, parent, isStored, integrity, kept }: FileRequest, now: Instant) {
-  // A pre-filled volume would take the same snapshot with another overlay for the one that it has.
-  const digest = parent?.restic.overlay && kept === undefined ? undefined : parent?.restic.origin?.digest;
-  const isUsable = integrity !== 'Repair' && isRecent(parent, now);
+function reuseOf({ mayReuse, parent, isStored, integrity }: FileRequest, now: Instant) {
+  const { digest, at: savedAt = '' } = parent?.restic.origin ?? {};
+  const isUsable = integrity !== 'Repair' && Math.abs(now - (fromRfc3339(savedAt) ?? 0)) < REUSE_FOR;
   return mayReuse === true ? { ...(isUsable && { digest, isStored }) } : undefined;
 }
 
