@@ -90,7 +90,8 @@ export function createReconcilers(
   const secrets = secretReader(objective, namespace);
   const keyring = installedKeyring(objective, namespace, clock);
   const [withRecall, { storeRequest }] = [recentReads(clock), metrics];
-  const openStore: OpenStore = (...at) => withRecall(countedStore(outside.openStore(...at), storeRequest));
+  const openStore: OpenStore = (...args) =>
+    withRecall(countedStore(outside.openStore(...args), storeRequest));
   const stores = createStores(options.stores, {
     secrets,
     keyring,

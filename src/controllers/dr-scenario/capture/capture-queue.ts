@@ -25,10 +25,12 @@ import {
 import { linkAbort, waitAtMost } from '../../../system/runtime/deadline.ts';
 import type { JobQueues } from '../../background-jobs.ts';
 import type { CaptureEnd, CaptureSubject } from './capture.ts';
-import { REPORT_START_AFTER } from './replication-status.ts';
 
 /** Concurrent captures that query one source region. A small API server can serve this many beside its own load. */
 const MAX_CAPTURES_PER_REGION = 4;
+
+/** Most captures end sooner, and then cost one status write instead of two. */
+export const REPORT_START_AFTER = seconds(2);
 
 /** Every waiting scenario asks for its position regularly, and sorting them all each time would take quadratic time. */
 const MAX_SCHEDULE_AGE = seconds(1);

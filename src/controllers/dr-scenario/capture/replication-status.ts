@@ -10,11 +10,8 @@ import {
   toRfc3339,
 } from '../../../domain/base/time.ts';
 import type { Decision } from '../decide.ts';
-import type { CaptureState } from './capture-queue.ts';
+import { type CaptureState, REPORT_START_AFTER } from './capture-queue.ts';
 import type { CaptureOutcome } from './outcome.ts';
-
-/** Most captures end sooner, and then cost one status write instead of two. */
-export const REPORT_START_AFTER = seconds(2);
 
 export function replicationStatus(
   { replication: before }: DRScenarioStatus,

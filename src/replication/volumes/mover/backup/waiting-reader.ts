@@ -176,13 +176,13 @@ function newReader(
     },
     isIrreplaceable: () => reader.isForMove && reader.ahead.size > 0,
     watch: (onLeave, signal) => {
-      for (const [name, uid] of new Map(volumes.map(({ user }) => [user.metadata.name, user.metadata.uid]))) {
+      for (const user of new Map(volumes.map((one) => [one.user.metadata.uid, one.user])).values()) {
         const onChange = (): void => {
-          const pod = informer.get({ namespace, name });
-          const isLeaving = !isPresent(pod) || pod?.metadata.uid !== uid;
+          const pod = informer.get(user.metadata);
+          const isLeaving = !isPresent(pod) || !isSame(user, pod);
           if (isLeaving && !reader.isForMove && informer.position() !== undefined) onLeave();
         };
-        const only = { namespace, fieldSelector: `metadata.name=${name}` };
+        const only = { namespace, fieldSelector: `metadata.name=${user.metadata.name}` };
         const informer = region.informer(PODS, { ...only, onChange, onList: onChange }, signal);
       }
     },
