@@ -215,6 +215,13 @@ test.each([
   ['that was idle scales up again after a selective restore', [idle], 0, { isSelective: true }, 'True'],
   ['that a selective restore keeps is unchanged', [idle], 0, { exists: true, isSelective: true }, undefined],
   ['whose workload was stopped manually stays disabled', [disabled], 0, {}, undefined],
+  [
+    'that was stopped manually since it was idle here stays disabled',
+    [disabled],
+    0,
+    { exists: true, wasIdle: true },
+    'False',
+  ],
   ['whose workload runs gets no status', [], 2, {}, undefined],
 ])('an autoscaler %s', async (_, conditions, replicas, how: Record<string, boolean>, expected) => {
   const scaleTargetRef = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'worker' };
@@ -226,7 +233,7 @@ test.each([
   const key = objectKey(bare);
   const memory = memoryCluster('eu-north', { apps: ['Deployment'], autoscaling: [bare.kind] });
   memory.put(anObject('Deployment', 'shop/worker', { apiVersion: 'apps/v1', spec: { replicas } }));
-  if (how['exists']) memory.put(bare);
+  if (how['exists']) memory.put({ ...bare, ...(how['wasIdle'] && { status: { conditions: [idle] } }) });
   const point = {
     manifest: manifestOf({ units: [key] }),
     digest: 'sha256:m',
