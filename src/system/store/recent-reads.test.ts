@@ -71,3 +71,13 @@ test('a large file is not remembered', async () => {
 
   expect(await read('followUp')).toBe(2);
 });
+
+test('an own write that overtakes a read is seen although many other files follow it', async () => {
+  const { store, read } = aBucket();
+  const slow = read('none');
+  const keys = ['a', ...Array.from({ length: 300 }, (_, index) => `other-${index}`)];
+  await Promise.all(keys.map((key) => store.put(key, Uint8Array.of(2), signal)));
+
+  expect(await slow).toBe(1);
+  expect(await read('followUp')).toBe(2);
+});

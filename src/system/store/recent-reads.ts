@@ -27,6 +27,8 @@ export function recentReads(clock: Pick<Clock, 'tick'>): (store: Store) => Store
     remove: (key, signal) => store.remove(key, signal).finally(() => note(store.location + key)),
     recall: async (key, maxAge, get) => {
       const [id, at] = [store.location + key, clock.tick()];
+      // Without an entry, one that a write adds could be evicted again before this read ends.
+      if (!files.has(id)) note(id);
       const known = files.get(id);
       // Another store at the same location may have other credentials.
       if (known?.read?.store === store && between(known.read.at, at) < maxAge) return known.read.body;

@@ -1,9 +1,11 @@
 import { expect, test } from 'vitest';
 import { Bucket, bucketStore } from '../../../../../test/simulation/data/bucket.ts';
+import { manualClock } from '../../../../../test/support/manual-clock.ts';
 import { aKey, keyringOf } from '../../../../../test/support/store/keyring.ts';
 import { store as storeSpec } from '../../../../api/v1alpha1/dr-scenario-store.ts';
 import { REPOSITORIES } from '../../../../domain/data/mover/repository.ts';
 import type { Keyring } from '../../../../domain/objects/point-format/recovery-key.ts';
+import { recentReads } from '../../../../system/store/recent-reads.ts';
 import { currentRepository, whyNotWritable } from './current-repository.ts';
 
 const { signal } = new AbortController();
@@ -51,4 +53,18 @@ test.each([{ period: '1h' }, undefined])(
 
 test('copies stay in the replacement once the first repository is back', async () => {
   expect(await aMover([old], { period: '1h' }).current(SECOND)).toBe(SECOND);
+});
+
+test('a repository that restic has created since the last read does not count as deleted', async () => {
+  const bucket = new Bucket(() => 1);
+  const s3 = { bucket: 'points', region: 'eu', forcePathStyle: true };
+  const store = recentReads(manualClock())(bucketStore(bucket, s3, async (_, work) => work()));
+  const access = { mover: { store, bucket: storeSpec.parse({ s3 }) }, keyring: keyringOf([old]) };
+  const current = () =>
+    currentRepository({ repository: FIRST, isNamedAfterPvc: true }, undefined, access, signal);
+  await current();
+
+  bucket.objects.set(`${REPOSITORIES}${FIRST}/config`, Buffer.from('config'));
+
+  expect(await current()).toBe(FIRST);
 });

@@ -59,7 +59,9 @@ async function awaitsUndelete(
   const versions = await (bucket?.s3?.objectLock === undefined
     ? knownVersions(store, config, signal)
     : store.versions.list(config, signal));
-  return versions.some((one) => !one.isDeleteMarker);
+  // restic may have created the config since it was read.
+  const written = versions.filter(({ key, isDeleteMarker }) => key === config && !isDeleteMarker);
+  return written.length > 0 && !written.some(({ isLatest }) => isLatest);
 }
 
 /**
