@@ -44,9 +44,13 @@ import { cheapKeyFor, KEY_LIMITS, openRepository } from '../../src/replication/p
 import { FileHistory, planRepository } from '../../src/replication/points/undelete-repository.ts';
 import { unpackJson } from '../../src/replication/velero/results/results.ts';
 import { lastErrors } from '../../src/replication/velero/results/velero-log.ts';
+import { surveyRepository } from '../../src/replication/volumes/mover/repository/survey.ts';
+import { createSlots } from '../../src/system/runtime/slots.ts';
 import type { Version } from '../../src/system/store/store.ts';
 import { manifestOf } from './execution/manifest.ts';
 import { debugfs, makeExt4, shell } from './ext4.ts';
+import { silent } from './silent-log.ts';
+import { directoryStore } from './store/directory-store.ts';
 import { keyringOf } from './store/keyring.ts';
 
 const MIB = 2 ** 20;
@@ -147,6 +151,58 @@ describe("restic's format", () => {
     });
 
     expect(tried).toEqual([...Array.from({ length: KEY_LIMITS.costlyFiles }).keys(), forged.length]);
+  });
+
+  test('undelete tries the original key although it was overwritten after others were added', async () => {
+    const original = keyFile({ N: 2 ** 15, r: 8, p: 4 });
+    const forged = Array.from({ length: 30 }, (_, index) => keyFile({ N: 2 ** 15, r: 8, p: 32, index }));
+    const files = [original, ...forged, Buffer.from('overwritten')];
+    const listed = files.map((file, index) => ({
+      key: `antipode/volumes/r/keys/${sha256(index === files.length - 1 ? original : file)}`,
+      id: String(index),
+      at: instant(index),
+      isDeleteMarker: false,
+      isLatest: index > 0,
+    }));
+    const unused = () => Promise.reject(new Error('unexpected'));
+    const get = async ({ id }: Version) => files[Number(id)] ?? new Uint8Array();
+    const versions = { get, list: unused, restore: unused, lock: unused };
+    const history = new FileHistory(listed, versions, new AbortController().signal);
+    const tried: Uint8Array[] = [];
+
+    await planRepository({ repository: 'r', password, snapshots: [] }, history, (file) => {
+      tried.push(file);
+      return 'other-password';
+    });
+
+    expect(tried).toContain(original);
+  });
+
+  test.each([
+    ['the cheap key', cost],
+    ["restic's key", { N: 32, r: 1, p: 1 }],
+  ])('with %s, a survey deletes the key files that would stall restic, and no others', async (_, own) => {
+    const { signal } = new AbortController();
+    const path = mkdtempSync(join(tmpdir(), 'antipode-keys-'));
+    onTestFinished(() => rmSync(path, { recursive: true }));
+    const [store, folder] = [directoryStore(path), 'antipode/volumes/dr.shop/shop.data/'];
+    const keyOf = (file: Uint8Array) => `${folder}keys/${sha256(file)}`;
+    const data = seal(masterFile, scryptSync(password, salt, 64, own)).toString('base64');
+    const kept = [keyFile({ ...own, data }), keyFile({ N: 64 })];
+    const forged = Array.from({ length: 200 }, (_, index) => keyFile({ N: 2 ** 18, r: 8, p: 1024, index }))
+      .toSorted((a, b) => (keyOf(a) < keyOf(b) ? -1 : 1))
+      .slice(0, KEY_LIMITS.costlyFiles);
+    await store.put(`${folder}config`, seal(document), signal);
+    for (const file of [...kept, ...forged]) await store.put(keyOf(file), file, signal);
+    const mover = { store, slots: createSlots(), format: { openRepository, cheapKeyFor }, log: silent };
+    const access = { mover, connection: () => ({ url: '', password }) };
+
+    await surveyRepository({ repository: 'dr.shop/shop.data' }, access, signal);
+
+    const left = await store.list(`${folder}keys/`, signal);
+    expect([...kept, ...forged].filter((file) => left.includes(keyOf(file))).map(keyOf)).toEqual(
+      kept.map(keyOf),
+    );
   });
 
   test('an index, snapshot or folder that was damaged before or after its encryption is read or refused', async () => {

@@ -55,9 +55,10 @@ const MAX_MEMORY = 2 ** 27;
 const MAX_UNPACKED = { document: 128 * 2 ** 20, tree: 500 * 2 ** 20 } as const;
 
 const upTo = (most: number) => z.int().min(1).max(most);
-const keySchema = z
-  .object({ N: upTo(2 ** 16), r: upTo(8), p: upTo(1024), salt: base64, data: base64 })
+const costSchema = z
+  .object({ N: upTo(2 ** 16), r: upTo(8), p: upTo(1024) })
   .refine(({ N, r, p }) => N * r * p <= KEY_LIMITS.work);
+const keySchema = costSchema.and(z.object({ salt: base64, data: base64 }));
 const keyOf = (bytes: number) => base64.refine(({ length }) => length === bytes);
 const masterSchema = z.object({ encrypt: keyOf(32), mac: z.object({ k: keyOf(16), r: keyOf(16) }) });
 const indexSchema = z.object({
@@ -145,6 +146,10 @@ const CHEAP = { N: 16, r: 1, p: 1 } as const;
 
 export const isCheapKey = (keyFile: Uint8Array): boolean =>
   Object.entries(CHEAP).every(([name, value]) => numberAt(parseJson(keyFile), name) === value);
+
+/** restic has no such limit, and would try the file whenever its hint does not match exactly one key. */
+export const exceedsKeyCost = (keyFile: Uint8Array): boolean =>
+  numberAt(parseJson(keyFile), 'N') !== undefined && !costSchema.safeParse(parseJson(keyFile)).success;
 
 export const isCostlyKey = (keyFile: Uint8Array): boolean =>
   !isCheapKey(keyFile) && keySchema.safeParse(parseJson(keyFile)).success;

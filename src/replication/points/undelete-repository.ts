@@ -55,8 +55,7 @@ export async function planRepository(
     costly += 1;
     return costly > KEY_LIMITS.costlyFiles ? 'damaged' : open(body, password);
   };
-  const writtenAt = (key: string): number => history.newest(key)?.at ?? 0;
-  const keys = history.keys(`${folder}keys/`).toSorted((a, b) => writtenAt(a) - writtenAt(b));
+  const keys = history.keys(`${folder}keys/`).toSorted((a, b) => history.firstAt(a) - history.firstAt(b));
   const keyFiles = (await inParallel(keys, 1, (key) => intact(key, openWithinLimit))).flatMap(
     (found) => found ?? [],
   );
@@ -236,6 +235,11 @@ export class FileHistory {
 
   newest(key: string): Version | undefined {
     return this.#byKey.get(key)?.[0];
+  }
+
+  /** When the oldest version was written, which overwriting the file does not change. */
+  firstAt(key: string): number {
+    return (this.#byKey.get(key) ?? []).reduce((first, { at }) => Math.min(first, at), Infinity);
   }
 
   isVisible(key: string): boolean {

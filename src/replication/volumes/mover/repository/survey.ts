@@ -12,7 +12,13 @@ import { recently } from '../../../../system/store/recent-reads.ts';
 import { StoreError } from '../../../../system/store/store.ts';
 import { sha256 } from '../../../objects/digest.ts';
 import { readIntact } from '../../../points/repositories.ts';
-import { isCheapKey, KEY_LIMITS, packBytes, type RepositoryReader } from '../../../points/restic-format.ts';
+import {
+  exceedsKeyCost,
+  isCheapKey,
+  KEY_LIMITS,
+  packBytes,
+  type RepositoryReader,
+} from '../../../points/restic-format.ts';
 import type { Reader } from '../../waiting-movers.ts';
 import type { MoverAccess, MoverDeps } from '../access.ts';
 
@@ -109,7 +115,10 @@ async function openCheaply(
   const [folder, { password }] = [`${REPOSITORIES}${repository}/`, access.connection(repository)];
   const [config, files] = await Promise.all([
     emptyIfOversized(recently(store, 'step').get(`${folder}config`, signal)),
-    inParallel(keys, MAX_PARALLEL_REQUESTS, (key) => readIntact(store, key, signal)),
+    inParallel(keys, MAX_PARALLEL_REQUESTS, async (key) => {
+      const file = await readIntact(store, key, signal);
+      return file === undefined || exceedsKeyCost(file) ? undefined : file;
+    }),
   ]);
   if (config === undefined || format === undefined) return undefined;
   const open = (file: Uint8Array | undefined): RepositoryReader | undefined => {
