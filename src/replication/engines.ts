@@ -40,7 +40,7 @@ export function createEngines(deps: EnginesDeps): Engines {
       // Any store can contain Velero backups, whichever engine creates the points.
       return {
         ...others,
-        points: { ...points, importBackup: (...args) => importVeleroBackup({ store, clock }, ...args) },
+        points: { ...points, importBackup: (...args) => importVeleroBackup({ ...deps, store }, ...args) },
       };
     });
     // Velero cannot read a directory store, so points in a former directory store use the native engine.

@@ -13,11 +13,12 @@ import { parseTarget } from '../../src/domain/graph/dns/desired.ts';
 import { parseTxtOwnership } from '../../src/domain/graph/dns/switch-readiness.ts';
 import { parseExpression } from '../../src/domain/graph/user-rules/cel.ts';
 import { PointDamagedError } from '../../src/replication/engine.ts';
-import { readArchive, writeArchive } from '../../src/replication/points/archive.ts';
+import { writeArchive } from '../../src/replication/points/archive.ts';
 import { ExecReader, MAX_OUTPUT_BYTES } from '../../src/system/kube/client/exec.ts';
 import { parseKubeconfig } from '../../src/system/kube/client/kubeconfig.ts';
 import { errorFromResponse } from '../../src/system/kube/client/status-error.ts';
 import { anObject } from './objects.ts';
+import { readArchive } from './store/read-archive.ts';
 
 const SEED = 20_261_221;
 

@@ -3,9 +3,10 @@ import { gunzipSync, gzipSync } from 'node:zlib';
 import * as fc from 'fast-check';
 import { extract, pack } from 'tar-stream';
 import { expect, test } from 'vitest';
+import { readArchive } from '../../../test/support/store/read-archive.ts';
 import { objectKey } from '../../api/object.ts';
 import { PointDamagedError } from '../engine.ts';
-import { type ArchivedObject, readArchive, writeArchive } from './archive.ts';
+import { type ArchivedObject, writeArchive } from './archive.ts';
 
 const secret = (name: string, data: Record<string, string>): ArchivedObject => ({
   object: {

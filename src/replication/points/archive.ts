@@ -9,7 +9,7 @@ import { createGunzip, createGzip } from 'node:zlib';
 import { extract, pack } from 'tar-stream';
 import { isFields, parseJson, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
-import { objectKey, refOf } from '../../api/object.ts';
+import { refOf } from '../../api/object.ts';
 import { PointDamagedError } from '../engine.ts';
 import { compactObject, withExpandedManagedFields } from '../objects/managed-fields.ts';
 import { archivePaths, isMainPath, VELERO_FORMAT_VERSION } from './layout.ts';
@@ -77,16 +77,6 @@ async function addEntries(tar: ReturnType<typeof pack>, objects: readonly Archiv
     await add(preferred, json);
   }
   tar.finalize();
-}
-
-/**
- * Returns the objects in an archive, by refKey.
- * @throws PointDamagedError if the archive is invalid
- */
-export async function readArchive(archive: Uint8Array): Promise<ReadonlyMap<string, KubeObject>> {
-  const objects = new Map<string, KubeObject>();
-  await eachObject([archive], (object) => objects.set(objectKey(object), object));
-  return objects;
 }
 
 /**

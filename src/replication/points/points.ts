@@ -187,7 +187,7 @@ export async function* archiveParts(
 ): AsyncGenerator<Uint8Array> {
   const { name, archive } = manifest;
   const keyring = archive.encrypted && (await store.keyring?.(signal));
-  const stored = storedParts(store, manifest, signal);
+  const stored = storedParts(store, name, storedArchiveKey(manifest), signal);
   const hash = createHash('sha256');
   let bytes = 0;
   try {
@@ -206,15 +206,17 @@ export async function* archiveParts(
     throw damagedPointError(store, name, 'its archive does not match its digest');
 }
 
-async function* storedParts(
+/** Downloads the archive of the point or backup `name`, unchecked. @throws PointDamagedError, StoreError */
+export async function* storedParts(
   store: Store,
-  manifest: PointManifest,
+  name: string,
+  key: string,
   signal: AbortSignal,
 ): AsyncGenerator<Uint8Array> {
   for (let offset = 0; ; offset += ARCHIVE_PART_BYTES) {
     const range = { offset, length: ARCHIVE_PART_BYTES };
-    const part = await store.getRange(storedArchiveKey(manifest), range, signal);
-    if (part === undefined) throw damagedPointError(store, manifest.name, 'its archive is missing');
+    const part = await store.getRange(key, range, signal);
+    if (part === undefined) throw damagedPointError(store, name, 'its archive is missing');
     yield part;
     if (part.byteLength !== ARCHIVE_PART_BYTES) return;
   }

@@ -10,6 +10,7 @@ import type { PointManifest } from '../../domain/objects/point-format/point.ts';
 import type { RecoveryKey } from '../../domain/objects/point-format/recovery-key.ts';
 import { describeError, type Log } from '../../system/runtime/log.ts';
 import { encrypt, encryptChunks } from '../../system/store/age.ts';
+import { emptyIfOversized } from '../../system/store/limits.ts';
 import { exists, type Store } from '../../system/store/store.ts';
 import type { PublishedPoint } from '../engine.ts';
 import { sha256 } from '../objects/digest.ts';
@@ -106,7 +107,7 @@ export async function erasePoint(
   signal: AbortSignal,
 ): Promise<void> {
   await store.remove(manifestKey(name), signal);
-  const backup = await store.get(backupKey(name), signal);
+  const backup = await emptyIfOversized(store.get(backupKey(name), signal));
   // A point with an encrypted archive never had files in Velero's folder.
   const hasFiles =
     backup === undefined

@@ -10,7 +10,7 @@ import { mayDelete, type Permit } from '../../domain/executions/deletion/may-del
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { createIfAbsent } from '../../system/kube/requests.ts';
-import { StoreError } from '../../system/store/store.ts';
+import { exists, StoreError } from '../../system/store/store.ts';
 import type { Pruned, PruneRequest } from '../kept-points.ts';
 import { backupKey, manifestKey, nameOfKey, ownershipMarkerKey } from '../points/layout.ts';
 import { manifestKeys, surveyWithHolds } from '../points/list.ts';
@@ -123,7 +123,7 @@ export async function removeOldWaves(
   for (const { metadata } of records.items) {
     const { name } = metadata;
     // If its files exist, it may still be in creation. It has an ownership marker and is removed when that expires.
-    if (names.has(name) || (await deps.store.get(backupKey(name), signal)) !== undefined) continue;
+    if (names.has(name) || (await exists(deps.store, backupKey(name), signal))) continue;
     await recovery.remove(backups, { namespace, name }, signal);
   }
 }

@@ -11,6 +11,7 @@ import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
 import { exportPoint } from '../../../src/cli/emergency/export.ts';
 import type { PointManifest } from '../../../src/domain/objects/point-format/point.ts';
 import { importVeleroBackup } from '../../../src/replication/velero/backup/import.ts';
+import { unlimitedMemory } from '../../../src/system/memory/size-limits.ts';
 import { nativeEngine } from '../../support/services.ts';
 import { directoryStore } from '../../support/store/directory-store.ts';
 import { aKey, keyringOf, withKeyring, withoutKey } from '../../support/store/keyring.ts';
@@ -79,6 +80,7 @@ async function missingIn(cluster: LabCluster, { objects }: PointManifest): Promi
   return missing;
 }
 
+const memory = unlimitedMemory();
 /** An imported backup is unsigned. `engine-failover.test.ts` has the step that trusts one. */
 const withoutSignatures = () => nativeEngine({ store: withoutKey(world.store), clock, log: silent });
 
@@ -136,7 +138,7 @@ test('the native engine restores a backup from velero backup create in dependenc
   await velero.source.cli(['backup', 'create', STOCK, '--include-namespaces', STOCK, '--wait']);
   await writeFile(rows, 'after');
 
-  const imported = await importVeleroBackup({ store, clock }, STOCK, scenario, spec, signal);
+  const imported = await importVeleroBackup({ store, clock, memory }, STOCK, scenario, spec, signal);
   if (imported.kind !== 'imported') throw new Error(JSON.stringify(imported));
   const point = await native.open(STOCK, signal);
   await restoreAll(native, point, scenario, regions.recovery, signal);
@@ -170,7 +172,7 @@ test('importing a backup again gives the same recovery point, which is not subje
   const scenario = scenarioNamed(STOCK);
   const spec = specFor(velero, [STOCK]);
 
-  const again = await importVeleroBackup({ store, clock }, STOCK, scenario, spec, signal);
+  const again = await importVeleroBackup({ store, clock, memory }, STOCK, scenario, spec, signal);
 
   const { digest } = await native.open(STOCK, signal);
   expect(again).toMatchObject({ kind: 'imported', point: { digest } });
@@ -188,7 +190,13 @@ test.each([
   const { store, velero } = world;
   const other = scenarioNamed('another');
 
-  const result = await importVeleroBackup({ store, clock }, name, other, specFor(velero, [STOCK]), signal);
+  const result = await importVeleroBackup(
+    { store, clock, memory },
+    name,
+    other,
+    specFor(velero, [STOCK]),
+    signal,
+  );
 
   expect(result).toMatchObject(refusal);
 });

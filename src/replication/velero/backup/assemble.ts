@@ -2,10 +2,11 @@
  * Builds the manifest of a recovery point from a Velero backup: the archived objects that belong to the scenario,
  * their restore order, and how the data of each PVC is stored. The archive is not modified and may contain more.
  */
+import { createHash } from 'node:crypto';
 import { textAt } from '../../../api/fields.ts';
-import { groupOf, type KubeObject, type ObjectRef, refKey } from '../../../api/object.ts';
+import { groupOf, type KubeObject, type ObjectRef, objectKey, refKey } from '../../../api/object.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
-import type { Clock, Instant } from '../../../domain/base/time.ts';
+import type { Instant } from '../../../domain/base/time.ts';
 import { sameStorageWarnings } from '../../../domain/data/volumes/same-storage.ts';
 import { isBoundTo } from '../../../domain/data/volumes/volume-binding.ts';
 import { excludedSince } from '../../../domain/executions/protection/excluded-since.ts';
@@ -13,22 +14,25 @@ import { kindName } from '../../../domain/objects/kinds.ts';
 import type { PointManifest, PointObject } from '../../../domain/objects/point-format/point.ts';
 import type { ResourceType } from '../../../system/kube/cluster.ts';
 import type { Key } from '../../../system/kube/controller/reconciler.ts';
+import { sizeOf } from '../../../system/memory/object-size.ts';
+import { exceeds } from '../../../system/memory/size-limits.ts';
 import { baselinesFromManifest, updateBaselines } from '../../capture/baselines.ts';
 import { draftOf } from '../../capture/build-manifest.ts';
 import { type Collection, collectFrom, dependencyDetailsOf, restoreOrderOf } from '../../capture/collect.ts';
-import type { Regions, Unorderable } from '../../engine.ts';
-import { objectDigest, sha256 } from '../../objects/digest.ts';
-import { readArchive } from '../../points/archive.ts';
+import { PointDamagedError, type Regions, type Unorderable } from '../../engine.ts';
+import { objectDigest } from '../../objects/digest.ts';
+import { eachObject } from '../../points/archive.ts';
+import { archiveKey } from '../../points/layout.ts';
+import { storedParts } from '../../points/points.ts';
 import type { ScenarioIdentity } from '../../scenario.ts';
 import type { SourceReader } from '../../source/reader.ts';
 import { withSource } from '../../volumes/choose/facts.ts';
 import { volumesOf } from '../results/volume-info.ts';
+import type { VeleroDeps } from '../settings.ts';
 import { wantsData } from './request.ts';
 
 export interface BackupContents {
   readonly name: string;
-  /** The tar.gz as Velero wrote it. */
-  readonly archive: Uint8Array;
   /** The content of `<backup>-volumeinfo.json.gz`. */
   readonly volumeInfo: unknown;
   /**
@@ -59,18 +63,44 @@ export type Assembled =
     }
   | Unorderable;
 
-/** @throws PointDamagedError when the archive cannot be read, InvalidRulesError */
+export type BackupDeps = Pick<VeleroDeps, 'store' | 'clock' | 'memory'>;
+
+/** An archive can have more than the scenario selects, so it gets the limits of all scenarios together. */
+async function readBackup(name: string, { store, memory }: BackupDeps, signal: AbortSignal) {
+  const [hash, size] = [createHash('sha256'), { total: 0, inMemory: 0 }];
+  let bytes = 0;
+  async function* hashed(): AsyncGenerator<Uint8Array> {
+    for await (const part of storedParts(store, name, archiveKey(name), signal)) {
+      hash.update(part);
+      bytes += part.byteLength;
+      yield part;
+    }
+  }
+  const objects = new Map<string, KubeObject>();
+  await eachObject(hashed(), (object) => {
+    const retained = memory.offload(object);
+    size.total += sizeOf(retained).total;
+    size.inMemory += sizeOf(retained).inMemory;
+    if (!exceeds(size, memory.limits.operator)) return objects.set(objectKey(object), retained);
+    throw new PointDamagedError(
+      `the objects in ${archiveKey(name)} exceed the operator's limits: back up fewer namespaces, or raise its resources.limits.memory`,
+    );
+  });
+  return { objects, archive: { sha256: hash.digest('hex'), bytes, objects: objects.size } };
+}
+
+/** @throws PointDamagedError when the archive cannot be read, StoreError, InvalidRulesError */
 export async function assemble(
   contents: BackupContents,
   scenario: ScenarioIdentity,
   spec: DRScenarioSpec,
-  clock: Clock,
+  deps: BackupDeps,
   signal: AbortSignal,
 ): Promise<Assembled> {
-  const { name, archive, live, capturedAt, objective, before, isHealthy = false, baselines } = contents;
+  const { name, live, capturedAt, objective, before, isHealthy = false, baselines } = contents;
   const leftOut = live?.leftOut ?? [];
   const types = live?.kinds.all ?? [];
-  const objects = await readArchive(archive);
+  const { objects, archive } = await readBackup(name, deps, signal);
   const hidden = new Set(leftOut.map(({ key }) => key));
   const reader = { ...archiveReader({ objects, types, hidden }), grant: live?.grant };
   const selected = await collectFrom(spec, reader, signal);
@@ -94,14 +124,14 @@ export async function assemble(
     spec,
     collection,
     dependencies: dependencyDetailsOf(collection),
-    baselines: updateBaselines(collection, known, { isHealthy, at: clock.now() }),
+    baselines: updateBaselines(collection, known, { isHealthy, at: deps.clock.now() }),
     lastGood: contents.lastGood,
     graph: order.graph,
     orderWarnings: order.warnings,
     warnings: [...excluded.warnings, ...(contents.warnings ?? [])],
     excluded,
     capturedAt,
-    clock,
+    clock: deps.clock,
   });
   const isBlock = (key: string): boolean =>
     textAt(collection.included.get(key)?.object, 'spec', 'volumeMode') === 'Block';
@@ -132,7 +162,7 @@ export async function assemble(
         .filter(({ strategy }) => strategy === 'Exclude')
         .map(({ claim }) => claim)
         .filter(hasData),
-      archive: { sha256: sha256(archive), bytes: archive.byteLength, objects: objects.size },
+      archive,
     },
   };
 }

@@ -1,12 +1,15 @@
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { anObject } from '../../../../test/support/objects.ts';
 import { nativeEngine } from '../../../../test/support/services.ts';
 import { silent } from '../../../../test/support/silent-log.ts';
 import { shop, specWith, type VeleroWorld, veleroWorld } from '../../../../test/support/velero/world.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { instant, minutes } from '../../../domain/base/time.ts';
+import { mayDelete } from '../../../domain/executions/deletion/may-delete.ts';
 import { KubeError, type KubeErrorCode } from '../../../system/kube/errors.ts';
-import { manifestKey } from '../../points/layout.ts';
+import { OversizedFileError } from '../../../system/store/limits.ts';
+import { backupKey, manifestKey } from '../../points/layout.ts';
+import { erasePoint } from '../../points/publish.ts';
 
 let world: VeleroWorld;
 beforeEach(async () => {
@@ -359,5 +362,31 @@ describe('a source that changes during the capture', () => {
 
     const objects = expect.arrayContaining([expect.objectContaining({ key: 'ConfigMap/shop/restored' })]);
     expect(result).toMatchObject({ kind: 'captured', point: { manifest: { objects } } });
+  });
+});
+
+describe('an oversized file counts as damaged', () => {
+  const { signal } = new AbortController();
+  function enlarge(large: string): void {
+    const { get } = world.store;
+    vi.spyOn(world.store, 'get').mockImplementation((key) =>
+      key === large ? Promise.reject(new OversizedFileError(key)) : get(key, signal),
+    );
+  }
+
+  test('so that a manifest does not stop later captures', async () => {
+    const { name } = await captured();
+    enlarge(manifestKey(name));
+
+    expect((await captured()).name).not.toBe(name);
+  });
+
+  test("so that Velero's record does not stop the removal of its point", async () => {
+    const { name } = await captured();
+    enlarge(backupKey(name));
+
+    const erasing = erasePoint(world.store, mayDelete(name, { kind: 'Scratch' }), signal);
+
+    await expect(erasing).resolves.toBeUndefined();
   });
 });

@@ -3,8 +3,11 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { anObject } from '../../../../test/support/objects.ts';
 import { shop, specWith, type VeleroWorld, veleroWorld } from '../../../../test/support/velero/world.ts';
 import type { KubeObject } from '../../../api/object.ts';
+import { unlimitedMemory } from '../../../system/memory/size-limits.ts';
+import { OversizedFileError } from '../../../system/store/limits.ts';
+import type { Store } from '../../../system/store/store.ts';
 import { writeArchive } from '../../points/archive.ts';
-import { archiveKey, backupKey, extraKey } from '../../points/layout.ts';
+import { archiveKey, backupKey, extraKey, manifestKey } from '../../points/layout.ts';
 import { typeOf } from './assemble.ts';
 import { importVeleroBackup } from './import.ts';
 
@@ -45,7 +48,7 @@ async function imported(status: object, errors: object | undefined, log = '', sp
   await store.put(extraKey(NAME, 'logs.gz'), gzipSync(log), signal);
   if (errors !== undefined)
     await store.put(extraKey(NAME, 'results.gz'), gzipSync(JSON.stringify({ errors })), signal);
-  return importVeleroBackup({ store, clock }, NAME, shop, spec, signal);
+  return importVeleroBackup({ store, clock, memory: unlimitedMemory() }, NAME, shop, spec, signal);
 }
 
 const errorFor = (resource: string, name: string) =>
@@ -184,4 +187,33 @@ describe('a backup with volume data that only Velero can restore', () => {
   test("is imported if that PVC is not the scenario's", async () => {
     expect((await importedWith('PodVolumeBackup', 'other')).kind).toBe('imported');
   });
+});
+
+describe('a large backup', () => {
+  async function importedWith(deps: Partial<Parameters<typeof importVeleroBackup>[0]>) {
+    await imported({ phase: 'Completed' }, undefined);
+    await world.store.remove(manifestKey(NAME), signal);
+    const spec = specWith({ volumes: { strategy: 'Exclude' } });
+    return importVeleroBackup({ ...world, memory: unlimitedMemory(), ...deps }, NAME, shop, spec, signal);
+  }
+
+  test('is read in parts', async () => {
+    const get: Store['get'] = (key) =>
+      key === archiveKey(NAME) ? Promise.reject(new OversizedFileError(key)) : world.store.get(key, signal);
+
+    expect(await importedWith({ store: { ...world.store, get } })).toMatchObject({ kind: 'imported' });
+  });
+
+  test.each(['total', 'inMemory'])(
+    "is refused if its objects exceed the operator's %s limit",
+    async (measure) => {
+      const limit = { total: Infinity, inMemory: Infinity, [measure]: 300 };
+      const memory = { ...unlimitedMemory(), limits: { scenario: limit, operator: limit } };
+
+      expect(await importedWith({ memory })).toEqual({
+        kind: 'unusable',
+        message: expect.stringContaining('resources.limits.memory'),
+      });
+    },
+  );
 });

@@ -6,12 +6,13 @@
 import { fieldsAt, numberAt, textAt } from '../../../api/fields.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { firstFew } from '../../../domain/base/first-few.ts';
-import { type Clock, fromRfc3339 } from '../../../domain/base/time.ts';
+import { fromRfc3339 } from '../../../domain/base/time.ts';
 import { requestedStrategy } from '../../../domain/data/volumes/requested-strategy.ts';
 import { pvcNameFromKey } from '../../../domain/data/volumes/unprotected.ts';
 import { describeCycle, describeUnknownEdge } from '../../../domain/graph/types.ts';
 import type { PointManifest } from '../../../domain/objects/point-format/point.ts';
-import type { Store } from '../../../system/store/store.ts';
+import { emptyIfOversized } from '../../../system/store/limits.ts';
+import { exists, type Store } from '../../../system/store/store.ts';
 import { type Imported, PointDamagedError, type Unorderable } from '../../engine.ts';
 import { archiveKey, backupKey, logKey } from '../../points/layout.ts';
 import { type DecryptedManifest, decryptManifest, writeManifest } from '../../points/manifest-file.ts';
@@ -20,26 +21,27 @@ import { isSameName, type ScenarioIdentity } from '../../scenario.ts';
 import { readBackupFile } from '../results/results.ts';
 import { withLog } from '../results/velero-log.ts';
 import { failedVolumes, pvcOperations, veleroOnlyVolumes } from '../results/volume-info.ts';
-import { type Assembled, assemble } from './assemble.ts';
+import { type Assembled, assemble, type BackupDeps } from './assemble.ts';
 import { errorsOfSelection, withErrorTexts, withErrorWarning } from './partially-failed.ts';
 
 /**
  * Returns the recovery point `name`, importing the Velero backup of that name if necessary. The import happens once,
  * so later changes to the scenario's selection do not affect the point.
- * @param store contains the backup under `velero/`, which is the prefix of the storage location
+ * @param deps its store contains the backup under `velero/`, which is the prefix of the storage location
  * @throws StoreError, InvalidRulesError
  */
 export async function importVeleroBackup(
-  { store, clock }: { readonly store: Store; readonly clock: Clock },
+  deps: BackupDeps,
   name: string,
   scenario: ScenarioIdentity,
   spec: DRScenarioSpec,
   signal: AbortSignal,
 ): Promise<Imported> {
+  const { store } = deps;
   const known = await decryptManifest(store, name, signal);
   const volumeInfo = await readBackupFile(store, name, 'volumeinfo.json.gz', signal);
   if (known !== undefined) return knownPoint(known, name, scenario, spec, volumeInfo);
-  const backup = await store.get(backupKey(name), signal);
+  const backup = await emptyIfOversized(store.get(backupKey(name), signal));
   const record = backup && fieldsAt(parseJson(backup));
   if (record === undefined) return { kind: 'not-found' };
   const phase = textAt(record, 'status', 'phase');
@@ -48,14 +50,13 @@ export async function importVeleroBackup(
     return unusable(phase === 'Failed' ? await withLog(summary, logKey(name), store, signal) : summary);
   }
   const capturedAt = fromRfc3339(textAt(record, 'status', 'startTimestamp') ?? '');
-  const archive = await store.get(archiveKey(name), signal);
-  if (capturedAt === undefined || archive === undefined)
+  if (capturedAt === undefined || !(await exists(store, archiveKey(name), signal)))
     return unusable(
       `Velero backup ${name} in ${store.location} is incomplete: its archive or start time is missing`,
     );
-  const contents = { name, archive, volumeInfo, live: undefined, capturedAt };
+  const contents = { name, volumeInfo, live: undefined, capturedAt };
   try {
-    const assembled = await assemble(contents, scenario, spec, clock, signal);
+    const assembled = await assemble(contents, scenario, spec, deps, signal);
     if (assembled.kind !== 'assembled') return unusable(explain(name, assembled));
     const usable =
       phase === 'Completed'

@@ -13,7 +13,7 @@ import { createIfAbsent, MAX_PARALLEL_REQUESTS } from '../../../system/kube/requ
 import { qualifiedResource } from '../../../system/kube/resource-types.ts';
 import { orError } from '../../../system/runtime/deadline.ts';
 import { inParallel } from '../../../system/runtime/parallel.ts';
-import { requiredKey } from '../../../system/store/store.ts';
+import { exists, requiredKey } from '../../../system/store/store.ts';
 import { type Collection, deletedNamespaceMessages } from '../../capture/collect.ts';
 import { type CaptureResult, PointDamagedError, type Regions } from '../../engine.ts';
 import { archiveKey, logKey } from '../../points/layout.ts';
@@ -85,8 +85,7 @@ async function publishEnded(
     return incomplete(`${subject} failed: ${await withLog(stage.reason, logKey(name), store, signal)}`);
   const deleted = await deletedNamespaceMessages(run.live, run.source, signal);
   if (deleted.length > 0) return incomplete(...deleted);
-  const archive = await store.get(archiveKey(name), signal);
-  if (archive === undefined)
+  if (!(await exists(store, archiveKey(name), signal)))
     throw new VeleroProblem(
       'LocationMismatch',
       `Velero reports backup ${name} as complete, but it is not in ${store.location}: point the BackupStorageLocation and replication.store.s3 at the same server`,
@@ -99,9 +98,9 @@ async function publishEnded(
   const newest = await newestPoint(deps, run.scenario, signal);
   const isHealthy = run.isSourceHealthy === true && run.isSourceFenced !== true;
   const context = { before: newest?.manifest, isHealthy, baselines, lastGood, capturedAt };
-  const contents = { ...context, name, archive, volumeInfo, live, warnings, objective: deps.objective };
+  const contents = { ...context, name, volumeInfo, live, warnings, objective: deps.objective };
   const assembled = await orError(
-    assemble(contents, run.scenario, run.spec, deps.clock, signal),
+    assemble(contents, run.scenario, run.spec, deps, signal),
     PointDamagedError,
   );
   if (assembled instanceof PointDamagedError) return incomplete(assembled.message);

@@ -19,7 +19,7 @@ import type { Cluster, ResourceType } from '../../../system/kube/cluster.ts';
 import { getOne, unlessCode } from '../../../system/kube/requests.ts';
 import { qualifiedResource } from '../../../system/kube/resource-types.ts';
 import { pollUntil } from '../../../system/runtime/poll.ts';
-import type { Store } from '../../../system/store/store.ts';
+import { exists, type Store } from '../../../system/store/store.ts';
 import { canonicalJson, sha256 } from '../../objects/digest.ts';
 import { manifestKey, pointName } from '../../points/layout.ts';
 import { type Owner, ownershipMarkerBody, reservePointName } from '../../points/ownership-marker.ts';
@@ -208,7 +208,7 @@ async function pendingBackup(
   const deletions = await veleroType(source, 'DeleteBackupRequest', signal);
   for (const candidate of newestFirst) {
     const { name } = candidate.metadata;
-    if ((await store.get(manifestKey(name), signal)) !== undefined) return undefined;
+    if (await exists(store, manifestKey(name), signal)) return undefined;
     if (!isSameRequest(candidate, wanted)) continue;
     if (['failed', 'partially-failed'].includes(stageOf(candidate).kind)) continue;
     // A discarded backup remains visible until Velero has processed its DeleteBackupRequest.

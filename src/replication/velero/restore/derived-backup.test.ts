@@ -20,18 +20,19 @@ async function storeWith(objects: readonly KubeObject[]): Promise<Store> {
   const type = { resource: 'things', version: 'v1' };
   const archive = await writeArchive(objects.map((object) => ({ object, type })));
   const unexpected = (): never => {
-    throw new Error('only the archive is read');
+    throw new Error('only the archive is read, in parts');
   };
   return {
     location: 'memory',
     put: unexpected,
     putStream: unexpected,
-    getRange: unexpected,
+    get: unexpected,
     create: unexpected,
     copy: unexpected,
     list: unexpected,
     remove: unexpected,
-    get: async (key) => (key === archiveKey('point') ? archive : undefined),
+    getRange: async (key, { offset, length }) =>
+      key === archiveKey('point') ? archive.subarray(offset, offset + length) : undefined,
   };
 }
 

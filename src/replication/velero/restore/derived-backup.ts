@@ -10,9 +10,10 @@ import { isRestoredByVelero } from '../../../domain/data/volumes/methods.ts';
 import type { PointManifest } from '../../../domain/objects/point-format/point.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { assertMayCreate } from '../../../system/kube/confined-cluster.ts';
-import type { Store } from '../../../system/store/store.ts';
+import { emptyIfOversized } from '../../../system/store/limits.ts';
+import { exists, type Store } from '../../../system/store/store.ts';
 import type { OpenPoint } from '../../engine.ts';
-import { type ArchivedObject, readArchive, writeArchive } from '../../points/archive.ts';
+import { type ArchivedObject, eachObject, writeArchive } from '../../points/archive.ts';
 import {
   archiveKey,
   backupFolder,
@@ -22,6 +23,7 @@ import {
   ownershipMarkerKey,
 } from '../../points/layout.ts';
 import { ownershipMarkerBody } from '../../points/ownership-marker.ts';
+import { storedParts } from '../../points/points.ts';
 import { jsonFile, parseJson } from '../../points/record-file.ts';
 import { prepare, withDesiredDigest } from '../../restore/prepare.ts';
 import type { ScenarioIdentity } from '../../scenario.ts';
@@ -61,7 +63,7 @@ export async function derive(
   await store.put(archiveKey(name), await writeArchive(archived), signal);
   await copyRecords(point.manifest.name, name, store, signal);
   // If the original is unreadable, only its volume settings are lost. The rest of the Backup object is built here.
-  const original = await store.get(backupKey(point.manifest.name), signal);
+  const original = await emptyIfOversized(store.get(backupKey(point.manifest.name), signal));
   const record = derivedRecord(derivation, original && parseJson(original));
   await store.put(backupKey(name), jsonFile(record), signal);
   return { record, namespaceMapping };
@@ -185,9 +187,11 @@ export async function movedDataOf(
   signal: AbortSignal,
 ): Promise<MovedData> {
   const pvcs = objects.filter((object) => uploadName(object) !== undefined);
-  const archive = pvcs.length === 0 ? undefined : await store.get(archiveKey(point), signal);
-  if (archive === undefined) return { uploads: [], sources: new Map() };
-  const all = [...(await readArchive(archive)).values()].filter(({ kind }) => kind === 'DataUpload');
+  const all: KubeObject[] = [];
+  if (pvcs.length > 0 && (await exists(store, archiveKey(point), signal)))
+    await eachObject(storedParts(store, point, archiveKey(point), signal), (object) => {
+      if (object.kind === 'DataUpload') all.push(object);
+    });
   const sources = new Map<string, string>();
   const uploads = pvcs.flatMap((pvc) => {
     const upload = all.find(({ metadata }) => uploadName(pvc)?.endsWith(`/${metadata.name}`));
