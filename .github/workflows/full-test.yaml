@@ -18,7 +18,7 @@ jobs:
       matrix:
         target: [simulate, test-all, test-faults]
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - uses: ./.github/actions/setup
@@ -69,7 +69,7 @@ jobs:
           - velero
           - volsync
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
           # The tests of upgrades install earlier commits.
@@ -77,7 +77,7 @@ jobs:
       - uses: ./.github/actions/setup
         with:
           cache: test-kind
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
       - run: sudo apt-get update -qq && sudo apt-get install -y -qq acl attr fdisk jq mtools qemu-system-x86 syslinux xfsprogs
       - if: matrix.test == 'operators'
         run: |
@@ -104,11 +104,11 @@ jobs:
       image: node:26-bookworm
       options: --privileged
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: mamba-org/setup-micromamba@v2
-      - uses: actions/setup-go@v5
+      - uses: mamba-org/setup-micromamba@v3
+      - uses: actions/setup-go@v7
         with:
           go-version: stable
           cache: false

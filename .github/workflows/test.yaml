@@ -18,7 +18,7 @@ jobs:
       matrix:
         target: [test, release]
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - uses: ./.github/actions/setup

@@ -10,15 +10,15 @@ runs:
     # The lab isolates Pods with `unshare -rn`, which AppArmor denies on Ubuntu 24.04.
     - run: sudo sysctl --ignore --write kernel.apparmor_restrict_unprivileged_userns=0
       shell: bash
-    - uses: actions/setup-node@v4
+    - uses: actions/setup-node@v7
       with:
         node-version: 26
-    - uses: actions/setup-go@v5
+    - uses: actions/setup-go@v7
       with:
         go-version: stable
         cache: false
     - if: inputs.cache != ''
-      uses: actions/cache@v4
+      uses: actions/cache@v6
       with:
         path: |
           ~/.cache/antipode/lab
