@@ -8,7 +8,7 @@ import { textAt, textsAt } from '../../api/fields.ts';
 import type { KubeObject, ObjectRef } from '../../api/object.ts';
 import { isCustom, type KindLookup, kindName, kindOf, NO_LOOKUP } from './kinds.ts';
 
-/** By kind, as `kubectl api-resources` lists them (Kubernetes 1.35). */
+/** By kind, as `kubectl api-resources` lists them (Kubernetes 1.38). */
 const SHORT_NAMES: ReadonlyMap<string, readonly string[]> = new Map([
   ['ConfigMap', ['cm']],
   ['Endpoints', ['ep']],
@@ -33,10 +33,12 @@ const SHORT_NAMES: ReadonlyMap<string, readonly string[]> = new Map([
   ['CronJob.batch', ['cj']],
   ['CertificateSigningRequest.certificates.k8s.io', ['csr']],
   ['Ingress.networking.k8s.io', ['ing']],
+  ['IPAddress.networking.k8s.io', ['ip']],
   ['NetworkPolicy.networking.k8s.io', ['netpol']],
   ['PodDisruptionBudget.policy', ['pdb']],
   ['PriorityClass.scheduling.k8s.io', ['pc']],
   ['StorageClass.storage.k8s.io', ['sc']],
+  ['VolumeAttributesClass.storage.k8s.io', ['vac']],
 ]);
 
 export type Kind = Pick<ObjectRef, 'group' | 'kind'>;

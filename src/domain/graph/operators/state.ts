@@ -44,6 +44,9 @@ export function ownerByLabel({ kind, metadata }: KubeObject): Owner | undefined 
  * `*` means every kind in the group.
  */
 const KINDS: Readonly<Record<string, readonly string[]>> = {
+  // These name one Pod by its UID. A kubelet requests a new Pod's certificate itself.
+  'certificates.k8s.io': ['PodCertificateRequest'],
+  'lifecycle.k8s.io': ['Eviction', 'EvictionRequest'],
   'longhorn.io': [
     'BackingImageDataSource',
     'BackingImageManager',

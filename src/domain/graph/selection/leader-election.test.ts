@@ -29,6 +29,13 @@ describe('runtime state of the source cluster', () => {
       { subsets: [{ addresses: [{ ip: '192.0.2.1' }] }] },
       'copied',
     ],
+    [
+      'the certificate request of a Pod',
+      'PodCertificateRequest',
+      { apiVersion: 'certificates.k8s.io/v1' },
+      'ClusterOwned',
+    ],
+    ['the eviction of a Pod', 'Eviction', { apiVersion: 'lifecycle.k8s.io/v1alpha1' }, 'ClusterOwned'],
     ['a Longhorn node', 'Node', { apiVersion: 'longhorn.io/v1beta2' }, 'ClusterOwned'],
     ['a Longhorn setting', 'Setting', { apiVersion: 'longhorn.io/v1beta2' }, 'copied'],
     [

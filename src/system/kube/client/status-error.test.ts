@@ -123,6 +123,10 @@ test('a missing object is distinguished from a missing kind', () => {
   const missing = status({ reason: 'NotFound', details: { name: 'web', kind: 'deployments' } });
   expect(isObjectMissing(404, missing)).toBe(true);
   expect(isObjectMissing(404, '404 page not found')).toBe(false);
+  // From Kubernetes 1.38, an unknown path gets a Status too.
+  expect(isObjectMissing(404, '{"kind":"Status","reason":"NotFound","message":"404 page not found"}')).toBe(
+    false,
+  );
   expect(isObjectMissing(404, status({ reason: 'NotFound', details: {} }))).toBe(false);
 });
 
