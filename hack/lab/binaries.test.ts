@@ -7,6 +7,7 @@ import {
   type BinaryModule,
   CORE_NAMES,
   MODULES_DIRECTORY,
+  OLDEST_KUBERNETES,
 } from './binaries.ts';
 import { buildFlags, cacheDirectory } from './build/build-module.ts';
 
@@ -60,11 +61,20 @@ test('every check of an installed program asks for what the module pins', () => 
   }
 });
 
-test('the tests run the restic that the image ships', () => {
-  const version = BINARY_MODULES.find((module) => module.executable === 'restic')?.version;
+test('the oldest Kubernetes in the tests is the oldest that the README and the chart accept', () => {
+  const read = (path: string) => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8');
+  const minor = OLDEST_KUBERNETES.version.split('.').slice(0, 2).join('.');
+
+  expect(read('hack/lab/prebuilt/kubernetes-oldest.sha256')).toContain(`-${OLDEST_KUBERNETES.version}-`);
+  expect(read('README.md')).toContain(`Kubernetes ${minor} or later`);
+  expect(read('charts/antipode/Chart.yaml')).toContain(`kubeVersion: ">=${minor}.0-0"`);
+});
+
+test.each(['restic', 'rclone'])('the tests run the %s that the image ships', (name) => {
+  const version = BINARY_MODULES.find((module) => module.executable === name)?.version;
 
   expect(readFileSync(new URL('../../Dockerfile', import.meta.url), 'utf8')).toContain(
-    `ARG RESTIC_IMAGE=restic/restic:${version}\n`,
+    `ARG ${name.toUpperCase()}_IMAGE=${name}/${name}:${version}\n`,
   );
 });
 
@@ -106,7 +116,7 @@ test('programs are stripped, and told their version where they do not know it th
     '-trimpath',
     '-gcflags=all=-dwarf=false',
     '-ldflags',
-    '-s -w -X k8s.io/component-base/version.gitVersion=v1.35.4',
+    '-s -w -X k8s.io/component-base/version.gitVersion=v1.38.0',
   ]);
 });
 

@@ -92,8 +92,8 @@ export interface InstalledCheck {
   readonly rule: VersionRule;
 }
 
-const KUBERNETES = '1.35.4';
-const ETCD = '3.6.5';
+export const KUBERNETES = '1.38.0';
+const ETCD = '3.7.3';
 const VELERO = '1.18.3';
 const sameKubernetesMinor: VersionRule = { version: KUBERNETES, precision: 'minor' };
 
@@ -267,6 +267,13 @@ export const BINARY_MODULES: readonly BinaryModule[] = [
   fluxController('kustomize-controller', '1.9.6', 'applies manifests for Flux'),
   fluxController('helm-controller', '1.6.4', 'installs charts for Flux'),
 ];
+
+/** The oldest supported control plane, for ANTIPODE_LAB_KUBERNETES=oldest. It is always downloaded. */
+export const OLDEST_KUBERNETES: Pick<BinaryModule, 'executable' | 'version' | 'names'> = {
+  executable: 'kubernetes-oldest',
+  version: '1.31.4',
+  names: ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler'],
+};
 
 function fluxController(name: BinaryName, version: string, purpose: string): BinaryModule {
   return {

@@ -55,6 +55,12 @@ const programs = (names: readonly BinaryName[]): Stage => ({
 });
 
 const CORE_CONSOLE = tests('console', CORE_CONSOLE_FILES);
+const CORE_ON_OLDEST: Stage = {
+  name: 'e2e tests on the oldest Kubernetes',
+  run: () =>
+    runVitest('e2e-oldest', ['--project', 'e2e', ...CORE_FILES], { ANTIPODE_LAB_KUBERNETES: 'oldest' }),
+  expensive: true,
+};
 /** They need root on Debian, unlike every other stage. */
 const DATABASES = process.env['ANTIPODE_TEST_DATABASES'] === 'off' ? [] : [tests('databases')];
 const WITHOUT_CLUSTERS: readonly Stage[] = [
@@ -104,7 +110,8 @@ const coreAnd = (areas: readonly Area[], regressions: Regressions): Plan => ({
 
 function planFor(tier: string, argument: string): Plan {
   if (tier === 'core') return coreAnd([], 'sample');
-  if (tier === 'all') return { stages: [...coreAnd(AREAS, 'all').stages, ...DATABASES], areas: AREAS };
+  if (tier === 'all')
+    return { stages: [...coreAnd(AREAS, 'all').stages, CORE_ON_OLDEST, ...DATABASES], areas: AREAS };
   if (tier === 'changed') {
     const paths = changedSince(argument);
     return coreAnd(affectedAreas(paths, readImporters()), affectedRegressions(paths));

@@ -2,7 +2,13 @@
  * Provides the lab's programs by name. Modules are built sequentially in the order of `BINARY_MODULES`,
  * at most once per process, so clusters can start while the DNS programs are still building. Downloads start at once.
  */
-import { BINARY_MODULES, type BinaryModule, type BinaryName, CORE_NAMES } from '../binaries.ts';
+import {
+  BINARY_MODULES,
+  type BinaryModule,
+  type BinaryName,
+  CORE_NAMES,
+  OLDEST_KUBERNETES,
+} from '../binaries.ts';
 import { LabError } from '../errors.ts';
 import { buildModule } from './build-module.ts';
 import { findInstalled } from './find-installed.ts';
@@ -44,6 +50,14 @@ export function provideBinaries(
     previous = Promise.allSettled([previous, paths]);
     for (const name of module.names) ready.set(name, paths);
   }
+  const release = options.environment['ANTIPODE_LAB_KUBERNETES'] ?? '';
+  const replaced = release === '' ? [] : OLDEST_KUBERNETES.names.filter((name) => ready.has(name));
+  if (replaced.length > 0) {
+    const paths = provideRelease(release, options.environment);
+    // As above, only the callers that request these programs get the failure.
+    void Promise.allSettled([paths]);
+    for (const name of replaced) ready.set(name, paths);
+  }
   return {
     path: async (name) => {
       const path = (await ready.get(name))?.get(name);
@@ -55,6 +69,21 @@ export function provideBinaries(
       await Promise.all(ready.values());
     },
   };
+}
+
+async function provideRelease(release: string, environment: NodeJS.ProcessEnv): Promise<Paths> {
+  if (release !== 'oldest')
+    throw new LabError(
+      'UnknownName',
+      `ANTIPODE_LAB_KUBERNETES="${release}" is not valid. Set it to oldest, or unset it.`,
+    );
+  const fetched = await fetchPrebuilt(OLDEST_KUBERNETES, environment);
+  if (typeof fetched === 'string')
+    throw new LabError(
+      'CommandFailed',
+      `Kubernetes ${OLDEST_KUBERNETES.version} is not available. ${fetched}`,
+    );
+  return fetched;
 }
 
 /** @param turn resolves when the earlier modules are done, so that this one may be compiled */

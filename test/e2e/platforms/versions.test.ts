@@ -1,7 +1,9 @@
-/** Fails over to a region with an older Kubernetes minor version, and its protection continues from there. */
+/** Fails over from the newest Kubernetes to the oldest supported one, and fails back. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { ADD_ON_TIMEOUT_MS } from '../../../hack/harness/add-on.ts';
 import { deployShop, loadShop } from '../../../hack/harness/shop.ts';
+import { KUBERNETES, OLDEST_KUBERNETES } from '../../../hack/lab/binaries.ts';
+import { fits } from '../../../hack/lab/build/versions.ts';
 import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
 import { getLab } from '../lab.ts';
 import { appsIn, BOTH_WAYS, removeFromRegions, scenarioOn } from '../moves/support.ts';
@@ -14,13 +16,16 @@ let lab: Lab;
 let antipode: Antipode;
 let older: StartedCluster;
 
-const minorOf = async (cluster: LabCluster) =>
-  Number(/^v1\.(\d+)/.exec(JSON.parse(await cluster.kubectl(['get', '--raw', '/version'])).gitVersion)?.[1]);
+const runs = async (cluster: LabCluster, version: string) =>
+  fits(JSON.parse(await cluster.kubectl(['get', '--raw', '/version'])).gitVersion, {
+    version,
+    precision: 'minor',
+  });
 
 beforeAll(async () => {
   lab = await getLab();
   antipode = await installOn(lab, BOTH_WAYS);
-  const environment = { ...process.env, ANTIPODE_LAB_PREBUILT: '1', KUBEBUILDER_ASSETS: '' };
+  const environment = { ...process.env, ANTIPODE_LAB_KUBERNETES: 'oldest' };
   older = await startRegion(lab, 'eu-older', BOTH_WAYS.regionValues, {}, environment);
 }, ADD_ON_TIMEOUT_MS);
 
@@ -30,8 +35,9 @@ afterAll(async () => {
   await removeFromRegions(lab, NAMESPACES);
 });
 
-test('the shop fails over to the previous minor version', async () => {
-  expect(await minorOf(older)).toBe((await minorOf(lab.source)) - 1);
+test('the shop fails over from the newest Kubernetes to the oldest, and back', async () => {
+  expect(await runs(lab.source, KUBERNETES)).toBe(true);
+  expect(await runs(older, OLDEST_KUBERNETES.version)).toBe(true);
   await deployShop(lab.source, await loadShop('skew'));
   const apps = await appsIn(lab.source, ...NAMESPACES);
   const spec = { recovery: { region: older.name }, replication: { volumes: { strategy: 'Exclude' } } };
@@ -55,4 +61,9 @@ test('the shop fails over to the previous minor version', async () => {
   expect(await appsIn(older, ...NAMESPACES)).toEqual(apps);
   await lab.source.start();
   await scenario.untilProtectedIn(older);
+
+  const back = await scenario.execute('back', { kind: 'Failback' });
+
+  expect(back.phase, back.message).toBe('Succeeded');
+  expect(await appsIn(lab.source, ...NAMESPACES)).toEqual(apps);
 });

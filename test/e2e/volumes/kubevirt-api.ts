@@ -1,10 +1,8 @@
 /** KubeVirt's API without its controllers: schemaless CRDs, and an aggregated API that records the requested actions. */
-import { createServer } from 'node:https';
-import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
-import { createAuthority, issueServer } from '../../../hack/lab/pki/certificate.ts';
 import type { LabCluster } from '../../../hack/lab/types.ts';
 import { apply } from '../engine/support.ts';
+import { serveAggregatedApi } from '../support/aggregated-api.ts';
 
 const GROUP = 'subresources.kubevirt.io';
 
@@ -40,62 +38,24 @@ export interface KubeVirtApi {
 }
 
 export async function serveKubeVirt(cluster: LabCluster): Promise<KubeVirtApi> {
-  const validity = { notBefore: Date.now() - 86_400_000, notAfter: Date.now() + 86_400_000 };
-  const { certificate, key } = issueServer(
-    createAuthority('virt-api-authority', validity),
-    { commonName: 'virt-api' },
-    { names: ['localhost'], addresses: ['127.0.0.1'] },
-    validity,
-  );
   const actions: string[] = [];
-  const server = createServer({ cert: certificate, key }, (request, response) => {
+  const api = { name: 'virt-api', group: GROUP, version: 'v1', resources: [] };
+  const server = await serveAggregatedApi(cluster, api, (request, response) => {
     const { method, url = '' } = request;
-    if (method === 'PUT') {
-      void text(request).then((body) => {
-        actions.push(`${url.split('/').slice(-3).join('/')} ${body}`);
-        return response.writeHead(202).end();
-      });
-    } else if (url.split('?')[0] === `/apis/${GROUP}/v1`) {
-      const list = { kind: 'APIResourceList', apiVersion: 'v1', groupVersion: `${GROUP}/v1`, resources: [] };
-      response.writeHead(200, { 'content-type': 'application/json' }).end(JSON.stringify(list));
-    } else response.writeHead(404).end();
+    if (method !== 'PUT') return void response.writeHead(404).end();
+    void text(request).then((body) => {
+      actions.push(`${url.split('/').slice(-3).join('/')} ${body}`);
+      return response.writeHead(202).end();
+    });
   });
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  const { port } = server.address() as AddressInfo;
-  const service = { namespace: 'default', name: 'virt-api' };
-  const api = `apiservice/v1.${GROUP}`;
-  await apply(
-    cluster,
-    ...CRDS,
-    {
-      apiVersion: 'v1',
-      kind: 'Service',
-      metadata: service,
-      spec: { type: 'ExternalName', externalName: 'localhost' },
-    },
-    {
-      apiVersion: 'apiregistration.k8s.io/v1',
-      kind: 'APIService',
-      metadata: { name: `v1.${GROUP}` },
-      spec: {
-        group: GROUP,
-        version: 'v1',
-        groupPriorityMinimum: 1000,
-        versionPriority: 15,
-        insecureSkipTLSVerify: true,
-        service: { ...service, port },
-      },
-    },
-  );
+  await apply(cluster, ...CRDS);
   const crds = CRDS.map(({ metadata }) => `crd/${metadata.name}`);
   await cluster.kubectl(['wait', '--for=condition=Established', '--timeout=120s', ...crds]);
-  await cluster.kubectl(['wait', '--for=condition=Available', '--timeout=120s', api]);
   return {
     actions,
     remove: async () => {
-      await cluster.kubectl(['-n', 'default', 'delete', api, `service/${service.name}`, ...crds]);
-      server.closeAllConnections();
-      await new Promise<void>((resolve) => server.close(() => resolve()));
+      await server.remove();
+      await cluster.kubectl(['delete', ...crds]);
     },
   };
 }
