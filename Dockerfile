@@ -1,9 +1,9 @@
 # The image for the operator, console and mover: Node, one bundle for each, restic and rclone, on a distroless base with
 # CA certificates and time zones but no shell. It runs as an unprivileged user on a read-only root file system.
-ARG NODE_IMAGE=node:26-bookworm-slim
-ARG BASE_IMAGE=gcr.io/distroless/cc-debian12
+ARG NODE_IMAGE=node:26-trixie-slim
+ARG BASE_IMAGE=gcr.io/distroless/cc-debian13
 ARG RESTIC_IMAGE=restic/restic:0.20.0
-ARG RCLONE_IMAGE=rclone/rclone:1.75.2
+ARG RCLONE_IMAGE=rclone/rclone:1.76.1
 
 FROM ${RESTIC_IMAGE} AS restic
 FROM ${RCLONE_IMAGE} AS rclone

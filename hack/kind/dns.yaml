@@ -62,7 +62,6 @@ spec:
             - --provider=coredns
             - --coredns-prefix=/skydns/
             - --domain-filter=dr.test
-            - --annotation-prefix=external-dns.kubernetes.io/
             - --policy=upsert-only
             - --registry=txt
             - --txt-owner-id=antipode-objective

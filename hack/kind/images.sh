@@ -16,8 +16,8 @@ csi() {
   bundle "$HERE/csi/tracking.ts" tracking.mjs
   cp "$ANTIPODE/hack/lab/csi-driver/csi.proto" "$HERE/csi/registration.proto" "$context"
   image -q -t localhost/antipode-kind/csi:1 -f "$HERE/images/csi.Containerfile" --build-arg NODE="$(from "$NODE_BASE")" \
-    --build-arg PROVISIONER="$(from $sidecars/csi-provisioner:v6.3.0)" --build-arg SNAPSHOTTER="$(from $sidecars/csi-snapshotter:v8.6.0)" \
-    --build-arg CONTROLLER="$(from $sidecars/snapshot-controller:v8.6.0)" --build-arg ATTACHER="$(from $sidecars/csi-attacher:$ATTACHER)" "$context"
+    --build-arg PROVISIONER="$(from $sidecars/csi-provisioner:v6.4.1)" --build-arg SNAPSHOTTER="$(from $sidecars/csi-snapshotter:v8.7.1)" \
+    --build-arg CONTROLLER="$(from $sidecars/snapshot-controller:v8.7.1)" --build-arg ATTACHER="$(from $sidecars/csi-attacher:$ATTACHER)" "$context"
   rm -r "$context"
 }
 timed 'shop image (PostgreSQL)' shop

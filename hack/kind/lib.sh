@@ -27,7 +27,7 @@ MADE_NODE=$MADE/node:$(prebuilt_version kubernetes-node)
 RESTIC=$(sed -n 's/^ARG RESTIC_IMAGE=.*://p' "$ANTIPODE/Dockerfile")
 # from IMAGE [REPLACEMENT]: prints the replacement built by without-registry/make.sh if it exists, otherwise IMAGE
 from() { local made=${2:-$MADE/${1##*/}}; if has_image "$made"; then echo "$made"; else echo "$1"; fi; }
-NODE_BASE=docker.io/library/node:26-bookworm-slim
+NODE_BASE=docker.io/library/node:26-trixie-slim
 DEBIAN=docker.io/library/debian:12
 # Builds use the host network to fetch packages.
 image() {

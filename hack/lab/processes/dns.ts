@@ -95,8 +95,6 @@ export function externalDnsFlags(kubeconfig: string, metricsPort: number): strin
     '--provider=coredns',
     `--coredns-prefix=${RECORD_PREFIX}/`,
     `--domain-filter=${DNS_ZONE}`,
-    // The prefix that later releases have as their default.
-    '--annotation-prefix=external-dns.kubernetes.io/',
     // An emptied cluster must not empty the zone.
     '--policy=upsert-only',
     '--registry=txt',

@@ -1,4 +1,4 @@
-FROM localhost/antipode-kind/debian:12 AS debian
+FROM localhost/antipode-kind/debian:13 AS debian
 RUN apt-get update -qq && apt-get install -y -qq --no-install-recommends libstdc++6 tzdata && mkdir -p /base/lib64 \
     && cp -L /lib64/ld-linux-x86-64.so.2 /base/lib64 && cp -a --parents /etc/ssl/certs /etc/nsswitch.conf /usr/share/zoneinfo /base \
     && for name in libc.so.6 libm.so.6 libdl.so.2 libpthread.so.0 librt.so.1 libresolv.so.2 \
