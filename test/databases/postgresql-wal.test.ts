@@ -110,7 +110,7 @@ test('between captures the slot gives way to max_wal_size, the end of the operat
   {
     using series = new PointSeries([db]);
     await series.capture();
-    await expect(db.run(NO_SLOT)).rejects.toThrow();
+    expect(await db.run(psql('SELECT count(*) FROM pg_replication_slots'))).toBe('1');
     await db.run(flood);
     await db.until(NO_SLOT, 20);
     expect((await series.capture()).hasNewBase).toEqual([true]);

@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, readdirSync } from 'node:fs';
-import { expect, test } from 'vitest';
+import { assert, expect, test } from 'vitest';
 import { fingerprintOf } from '../../src/mover-pod/fingerprint.ts';
 import type { OnlinePart } from '../../src/replication/databases/online-backup.ts';
 import { startPatroni } from './engines/patroni.ts';
@@ -80,7 +80,8 @@ test('a pre-filled volume follows online backups, and loses the label with the c
   expect(await restored.run(psql('SELECT count(*) FROM pg_replication_slots'))).toBe('0');
 
   await db.stop('SIGINT');
-  const stopped = (await mover.backUp(volume?.claim ?? '', source, {})) ?? expect.unreachable();
+  const stopped = await mover.backUp(volume?.claim ?? '', source, {});
+  assert(stopped);
   const lost = { snapshot: 'f'.repeat(64), paths: ['pg/pg_wal'] };
   const before = fingerprintOf({ root: filled, skipped: [] });
   await expect(mover.refresh({ ...stopped, overlay: lost })).rejects.toThrow('ResticFailed');

@@ -181,7 +181,7 @@ describe("restic's format", () => {
   test.each([
     ['the cheap key', cost],
     ["restic's key", { N: 32, r: 1, p: 1 }],
-  ])('with %s, a survey deletes the key files that would stall restic, and no others', async (_, own) => {
+  ])('with %s, a survey deletes the key files that would stall restic, and no others', async (_name, own) => {
     const { signal } = new AbortController();
     const path = mkdtempSync(join(tmpdir(), 'antipode-keys-'));
     onTestFinished(() => rmSync(path, { recursive: true }));
@@ -212,7 +212,11 @@ describe("restic's format", () => {
       damaged(seal(document)),
       plain.map((one) => seal(one)),
     );
-    await fc.assert(fc.property(files, (file) => readAll(file).length <= 2));
+    await fc.assert(
+      fc.property(files, (file) => {
+        expect(readAll(file).length).toBeLessThanOrEqual(2);
+      }),
+    );
   });
 
   test('an index that unpacks to more than its limit is damaged', () => {
@@ -357,9 +361,9 @@ test('a damaged manifest is never valid with other content, and a damaged recove
   await fc.assert(
     fc.asyncProperty(manifests, damaged(keys), async (file, keyFile) => {
       const read = await parseManifestFile(manifest.name, file, keyring);
-      if (read.kind === 'valid') expect(read).toEqual(intact);
+      expect(read.kind === 'valid' ? read : intact).toEqual(intact);
       const opened = await parseKeyFile(keyFile);
-      if (typeof opened !== 'string') expect(opened.keys).toEqual([TEST_KEY]);
+      expect(typeof opened === 'string' ? [TEST_KEY] : opened.keys).toEqual([TEST_KEY]);
     }),
     { numRuns: 50 },
   );

@@ -154,7 +154,7 @@ test('YAML is refused, or its aliases expand within the limit', async () => {
   const use = fc.record({ target: fc.nat(2), copies: fc.nat(12), key: fc.constantFrom('k', '<<') });
   const level = fc.array(use, { maxLength: 2 });
   await fc.assert(
-    fc.property(fc.array(level, { maxLength: 12 }), (levels) => {
+    fc.asyncProperty(fc.array(level, { maxLength: 12 }), async (levels) => {
       const lines = levels.map((uses, index) => {
         const pairs = uses.map(
           ({ target, copies, key }) => `${key}: [${`*a${Math.max(0, index + 1 - target)},`.repeat(copies)}]`,
@@ -162,11 +162,11 @@ test('YAML is refused, or its aliases expand within the limit', async () => {
         return `a${index + 1}: &a${index + 1} { ${pairs.join(', ')} }`;
       });
       const text = [`a0: &a0 { x: ${'y'.repeat(1000)} }`, ...lines].join('\n');
-      try {
-        return JSON.stringify(parseYaml(text)).length < 2 ** 22;
-      } catch (error) {
-        return error instanceof YAMLException;
-      }
+      const lengthOrError = Promise.try(() => JSON.stringify(parseYaml(text)).length);
+      const length = await lengthOrError.catch((error) =>
+        error instanceof YAMLException ? 0 : Promise.reject(error),
+      );
+      expect(length).toBeLessThan(2 ** 22);
     }),
     { seed: SEED },
   );

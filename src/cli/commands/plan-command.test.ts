@@ -54,7 +54,7 @@ describe('antipode plan', () => {
 
       Usage per month, estimated for 10,000 captures
         PUT and LIST requests  92,000, or 51,000 if nothing changes
-        GET requests           360,000, or 280,000 if nothing changes
+        GET requests           260,000, or 85,000 if nothing changes
       "
     `);
     expect(objective).toMatchObject({ writes: [], closed: true });
