@@ -37,7 +37,7 @@ it('shows the scenarios that would be created and suspended, and writes nothing'
 
     Usage per month, estimated for 11,000 captures
       PUT and LIST requests  97,000, or 53,000 if nothing changes
-      GET requests           380,000, or 300,000 if nothing changes
+      GET requests           280,000, or 87,000 if nothing changes
     "
   `);
 });
