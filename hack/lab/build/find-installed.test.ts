@@ -12,11 +12,11 @@ beforeEach(() => {
 afterEach(() => rmSync(root, { recursive: true, force: true }));
 
 const VERSIONS = {
-  etcd: 'etcd Version: 3.6.9',
-  'kube-apiserver': 'Kubernetes v1.35.1',
-  'kube-controller-manager': 'Kubernetes v1.35.1',
-  'kube-scheduler': 'Kubernetes v1.35.1',
-  kubectl: 'Client Version: v1.35.1',
+  etcd: 'etcd Version: 3.7.9',
+  'kube-apiserver': 'Kubernetes v1.38.1',
+  'kube-controller-manager': 'Kubernetes v1.38.1',
+  'kube-scheduler': 'Kubernetes v1.38.1',
+  kubectl: 'Client Version: v1.38.1',
 };
 
 test('combines programs of one release from KUBEBUILDER_ASSETS and PATH', async () => {
