@@ -136,8 +136,12 @@ export class OnlineBackups {
       (claim) => [claim, basePart(claim, [kept], { base: bases.get(claim), bytes })] as const,
     );
     const copies = bytes === undefined ? [] : [...(await copy(new Map(parts)))];
-    if (copies.length === 0 || copies.some(([, one]) => typeof one === 'string'))
-      return void (await Promise.all([watch?.release(), kept.log?.release()]));
+    if (copies.length === 0 || copies.some(([, one]) => typeof one === 'string')) {
+      // Its Pod may be gone. Otherwise the next backup's script ends it, so nothing waits for this.
+      void kept.log?.release();
+      this.#deps.kept?.byMember.delete(this.#keyOf(backup));
+      return void (await watch?.release());
+    }
     Object.assign(backup, earlier, { watch });
     for (const [claim, base] of copies) this.#bases.set(claim, base);
   }
@@ -222,6 +226,7 @@ export class OnlineBackups {
       command: commandFor('backup', { ...database, mode }) ?? [],
       timeout: millis(Math.max(scriptTimeout(database.profile), mode === 'Files' ? START_TIMEOUT : 0)),
       maxDuration: BACKUP_LIMIT,
+      releaseTimeout: minutes(1),
       remedy: 'use storage with snapshots',
     };
     return startHold(database.target, request, this.#deps, signal);

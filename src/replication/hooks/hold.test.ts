@@ -5,7 +5,7 @@ import { afterAll, expect, test, vi } from 'vitest';
 import { localShell } from '../../../test/support/hooks/local-shell.ts';
 import { hooks, never, pod, region } from '../../../test/support/hooks/region.ts';
 import { silent } from '../../../test/support/silent-log.ts';
-import { minutes } from '../../domain/base/time.ts';
+import { millis, minutes } from '../../domain/base/time.ts';
 import { areQuiesced, preparingHook } from '../../domain/data/volumes/pvc-users.ts';
 import { systemClock } from '../../system/clock.ts';
 import { startHold } from './hold.ts';
@@ -38,6 +38,20 @@ test('what a command prints at its end outlasts hours of empty lines', async () 
   const hold = await startHold(target, request, { cluster, clock: systemClock }, never);
 
   expect(typeof hold === 'object' && (await hold.release()).lines).toEqual(['label']);
+});
+
+test('a release that gets no answer is given up, and the lock does not count', async () => {
+  const { cluster } = region([pod('db-0')], localShell({}));
+  const exec: typeof cluster.exec = (_pod, { onLine }) => {
+    onLine?.('antipode-held');
+    return new Promise(() => undefined);
+  };
+  const request = { command: [], timeout: minutes(1), maxDuration: minutes(600), releaseTimeout: millis(10) };
+  const target = { namespace: 'shop', name: 'db-0', container: 'db' };
+
+  const hold = await startHold(target, request, { cluster: { ...cluster, exec }, clock: systemClock }, never);
+
+  expect(typeof hold === 'object' && (await hold.release()).problem).toContain('db-0');
 });
 
 test('the lock is released if the copy throws', async () => {

@@ -17,6 +17,8 @@ export interface HoldRequest {
   readonly timeout: Millis;
   /** Counted from the start of the command. */
   readonly maxDuration: Millis;
+  /** How long a release may take, if `maxDuration` is too long to wait for a lost node or connection. */
+  readonly releaseTimeout?: Millis;
   /** How to raise `maxDuration`. */
   readonly remedy?: string;
 }
@@ -46,7 +48,7 @@ const [HELD, RELEASED, ENDED] = ['antipode-held', 'antipode-released', 'antipode
 /** @returns the hold once the lock is taken, or why it was not. @throws the signal's reason, which also releases it */
 export async function startHold(
   pod: ExecTarget,
-  { command, timeout, maxDuration, remedy = 'raise the deadline' }: HoldRequest,
+  { command, timeout, maxDuration, releaseTimeout, remedy = 'raise the deadline' }: HoldRequest,
   { cluster, clock }: { readonly cluster: Cluster; readonly clock: Clock },
   signal: AbortSignal,
 ): Promise<Hold | string> {
@@ -107,9 +109,13 @@ export async function startHold(
         : `lost its lock before the copy was complete: ${problem ?? `it ended in Pod ${pod.name} without waiting for its standard input to close`}`;
     return { problem: early, took, lines };
   });
-  const release = (): Promise<Released> => {
+  const release = async (): Promise<Released> => {
     input.resolve();
-    return released;
+    if (releaseTimeout === undefined) return released;
+    await waitAtMost(clock, releaseTimeout, released, new AbortController().signal);
+    const problem = `did not end within ${formatDuration(releaseTimeout)} of its release in Pod ${pod.name}`;
+    return Promise.race([released, { problem, took: between(since, clock.tick()), lines }]);
   };
-  return { lines, ended: released, release };
+  let releasing: Promise<Released> | undefined;
+  return { lines, ended: released, release: () => (releasing ??= release()) };
 }
