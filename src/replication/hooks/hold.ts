@@ -114,7 +114,7 @@ export async function startHold(
     if (releaseTimeout === undefined) return released;
     await waitAtMost(clock, releaseTimeout, released, new AbortController().signal);
     const problem = `did not end within ${formatDuration(releaseTimeout)} of its release in Pod ${pod.name}`;
-    return Promise.race([released, { problem, took: between(since, clock.tick()), lines }]);
+    return Promise.race([released, Promise.resolve({ problem, took: between(since, clock.tick()), lines })]);
   };
   let releasing: Promise<Released> | undefined;
   return { lines, ended: released, release: () => (releasing ??= release()) };

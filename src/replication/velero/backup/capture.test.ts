@@ -368,7 +368,7 @@ describe('a source that changes during the capture', () => {
 describe('an oversized file counts as damaged', () => {
   const { signal } = new AbortController();
   function enlarge(large: string): void {
-    const { get } = world.store;
+    const get = world.store.get.bind(world.store);
     vi.spyOn(world.store, 'get').mockImplementation((key) =>
       key === large ? Promise.reject(new OversizedFileError(key)) : get(key, signal),
     );
