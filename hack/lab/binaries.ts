@@ -94,7 +94,7 @@ export interface InstalledCheck {
 
 export const KUBERNETES = '1.38.0';
 const ETCD = '3.7.3';
-const VELERO = '1.18.3';
+const VELERO = '1.19.0';
 const sameKubernetesMinor: VersionRule = { version: KUBERNETES, precision: 'minor' };
 
 export const BINARY_MODULES: readonly BinaryModule[] = [
@@ -248,13 +248,13 @@ export const BINARY_MODULES: readonly BinaryModule[] = [
     package: '.',
     executable: 'velero',
     names: ['velero'],
-    linkerFlags: [`-X github.com/vmware-tanzu/velero/pkg/buildinfo.Version=v${VELERO}`],
+    linkerFlags: [`-X github.com/velero-io/velero/pkg/buildinfo.Version=v${VELERO}`],
   },
   {
     module: 'velero',
-    version: '1.14.3',
+    version: '1.15.0',
     purpose: 'S3 plugin for Velero',
-    package: 'github.com/vmware-tanzu/velero-plugin-for-aws/velero-plugin-for-aws',
+    package: 'github.com/velero-io/velero-plugin-for-aws/velero-plugin-for-aws',
     executable: 'velero-plugin-for-aws',
     names: ['velero-plugin-for-aws'],
   },

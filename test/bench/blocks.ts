@@ -45,7 +45,7 @@ async function cycle(site: Site, app: BlockDatabase, copy: () => Promise<unknown
 async function installVelero(site: Site): Promise<void> {
   await bash('hack/kind/velero/up.sh');
   await site.run(`printf '[default]\\naws_access_key_id=%s\\naws_secret_access_key=%s\\n' "$AWS_ACCESS_KEY_ID" "$AWS_SECRET_ACCESS_KEY" >credentials
-    velero --kubecontext eu-west install --provider aws --plugins velero/velero-plugin-for-aws:v1.14.3 --bucket points --prefix velero \\
+    velero --kubecontext eu-west install --provider aws --plugins velero/velero-plugin-for-aws:v1.15.0 --bucket points --prefix velero \\
       --backup-location-config region=eu-central-1,s3ForcePathStyle=true,s3Url=${await s3Endpoint()} --secret-file credentials \\
       --features EnableCSI --use-node-agent --use-volume-snapshots=false`);
   await tuneVelero(site.clusters.source);

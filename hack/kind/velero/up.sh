@@ -12,7 +12,7 @@ while read -r name number path; do
 done < <(cd "$ANTIPODE" && node hack/lab/program.ts velero velero-plugin-for-aws)
 cp "$context/velero" "$LAB/bin"
 (cd "$ANTIPODE/hack/lab/binaries/velero" && compile build -o "$context/cp-plugin" \
-  github.com/vmware-tanzu/velero-plugin-for-aws/hack/cp-plugin)
+  github.com/velero-io/velero-plugin-for-aws/hack/cp-plugin)
 
 # provide TARGET IMAGE CLUSTER...: builds the image and loads it into the clusters
 provide() {
