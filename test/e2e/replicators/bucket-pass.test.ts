@@ -99,7 +99,7 @@ async function twoBuckets(opaque: readonly string[] = []) {
       const result = await startMover(
         place,
         {},
-        { task: { from: remote(from), to: remote(to), epoch, maxDeletions: 1000 } },
+        { task: { version: 1, from: remote(from), to: remote(to), epoch, maxDeletions: 1000 } },
       ).result();
       return result.kind === 'Failed' ? result : result.kind;
     },
