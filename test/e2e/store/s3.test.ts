@@ -47,8 +47,8 @@ describe('a bucket', () => {
     async (length) => {
       const store = aStore();
       const body = randomBytes(length);
-      await store.put('a/b.bin', body, signal);
-      expect(Buffer.compare(Buffer.from((await store.get('a/b.bin', signal)) ?? []), body)).toBe(0);
+      await store.put('a/b.tar.gz', body, signal);
+      expect(Buffer.compare(Buffer.from((await store.get('a/b.tar.gz', signal)) ?? []), body)).toBe(0);
     },
   );
 
