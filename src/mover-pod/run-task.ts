@@ -54,10 +54,10 @@ export async function runTask(
   if (operation.kind === 'CheckSqlite') return checkSqlite(operation.paths, place);
   if (operation.kind === 'BackupOverlay') return saveOverlay(operation, place);
   if (operation.kind === 'Backup') {
-    const anew = () => backUpWithCopies({ ...operation, parent: undefined }, place);
+    const copyWithoutParent = () => backUpWithCopies({ ...operation, parent: undefined }, place);
     return unlessOnlyLogged(operation, place, () =>
       operation.integrity === 'Repair'
-        ? repairAround(anew, { ...place, abandoned: operation })
+        ? repairAround(copyWithoutParent, { ...place, abandoned: operation })
         : withCurrentIndex(() => backUpWithCopies(operation, place), restic),
     );
   }
