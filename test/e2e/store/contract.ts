@@ -89,11 +89,11 @@ export function describeStore(aStore: () => Store): void {
       if (fails) throw failure;
     }
 
-    await store.putStream('whole', chunks(false), signal);
+    await store.putStream('whole.tar.gz', chunks(false), signal);
     await expect(store.putStream('broken', chunks(true), signal)).rejects.toThrow(failure.message);
 
-    expect(await store.list('', signal)).toEqual(['whole']);
-    expect(sha256((await store.get('whole', signal)) ?? bytes(''))).toBe(
+    expect(await store.list('', signal)).toEqual(['whole.tar.gz']);
+    expect(sha256((await store.get('whole.tar.gz', signal)) ?? bytes(''))).toBe(
       sha256(Buffer.concat(Array(7).fill(part))),
     );
   });
