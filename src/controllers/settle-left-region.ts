@@ -19,7 +19,7 @@ import {
 import { isDuplicate } from '../domain/executions/deletion/may-delete.ts';
 import { belongsTo } from '../domain/executions/fencing/pod-membership.ts';
 import { fencedKeys, ownableMatcher, scenarioKeys } from '../domain/executions/ownership/scenario-objects.ts';
-import { InvalidRulesError } from '../domain/graph/user-rules/compiled.ts';
+import { InvalidRulesError } from '../domain/graph/user-rules/compile.ts';
 import type { PointManifest } from '../domain/objects/point-format/point.ts';
 import { reversedSpec } from '../domain/records/scenario/reverse-replication.ts';
 import { changesSince, describeChange, divergenceFile } from '../recovery/fencing/divergence/divergence.ts';

@@ -2,16 +2,17 @@
  * Compares the snapshot that a volume holds with the wanted one. A restore of a whole snapshot writes the metadata of
  * every inode, so a volume that is still as its last refresh left it gets only the paths that differ.
  */
+
 import { lutimesSync, readdirSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { parseJson, textAt } from '../api/fields.ts';
+import { isWithin } from '../domain/base/paths.ts';
 import type { MoverFailure, RestoreOperation } from '../domain/data/mover/task.ts';
 import {
   type Entry,
   entriesAt,
   hasCode,
   ifAccessible,
-  isWithin,
   joined,
   literalPattern,
   type Volume,

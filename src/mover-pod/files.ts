@@ -29,10 +29,6 @@ export interface Volume {
   readonly skipped: readonly string[];
 }
 
-/** Whether a path is one of the others, or is below one. */
-export const isWithin = (path: string, others: readonly string[]): boolean =>
-  others.some((other) => `${path}/`.startsWith(`${other}/`));
-
 /** The restic pattern for exactly this absolute path, whatever characters it has. */
 export const literalPattern = (path: string): string => path.replaceAll(/[\\*?[\]]/g, '\\$&');
 

@@ -1,9 +1,11 @@
 /** Makes a volume equal to a snapshot, downloading only what differs. */
+
 import { chmodSync, chownSync, realpathSync, rmSync, unlinkSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { numberAt } from '../api/fields.ts';
 import { firstFew } from '../domain/base/first-few.ts';
+import { isWithin } from '../domain/base/paths.ts';
 import { WHOLE } from '../domain/data/mover/rotation.ts';
 import { failure, type MoverResult, type RestoreOperation, type Slice } from '../domain/data/mover/task.ts';
 import { applyChanges, CHANGED_MTIME_SECONDS, changesOf, markChanged } from './changes.ts';
@@ -220,7 +222,7 @@ function removeObstacles(errors: readonly FileError[], volume: Volume): boolean 
   const directories = errors
     .filter(({ message }) => message.includes('directory not empty'))
     .map(({ path }) => join(volume.root, path))
-    .filter((path) => `${realpathSync(dirname(path))}/`.startsWith(`${volume.root}/`));
+    .filter((path) => isWithin(realpathSync(dirname(path)), [volume.root]));
   for (const path of directories) rmSync(path, { recursive: true, force: true });
   return directories.length > 0;
 }

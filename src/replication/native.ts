@@ -6,7 +6,7 @@
 import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
 import type { Clock, Instant } from '../domain/base/time.ts';
 import { mayDelete, type Permit } from '../domain/executions/deletion/may-delete.ts';
-import { InvalidRulesError } from '../domain/graph/user-rules/compiled.ts';
+import { InvalidRulesError } from '../domain/graph/user-rules/compile.ts';
 import { ScenarioTooLargeError } from '../system/memory/size-limits.ts';
 import type { Log } from '../system/runtime/log.ts';
 import { inParallel } from '../system/runtime/parallel.ts';

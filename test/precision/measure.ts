@@ -1,8 +1,8 @@
 /** Scores the edges that the rules find in one application against the expected edges. Pure. */
 import { refKey } from '../../src/api/object.ts';
 import { CRDS_FIRST_RULE } from '../../src/domain/graph/infer/access.ts';
-import { references } from '../../src/domain/graph/references.ts';
 import type { ObjectEdge } from '../../src/domain/graph/types.ts';
+import { references } from '../support/graph/references.ts';
 import type { ExpectedEdge, Fixture } from './fixture.ts';
 import { backendEdges, edgeKey, namespaceEdges } from './implied.ts';
 

@@ -5,7 +5,7 @@ import type { DRScenarioSpec } from '../../../src/api/v1alpha1/dr-scenario.ts';
 import { firstFew } from '../../../src/domain/base/first-few.ts';
 import { parseDuration } from '../../../src/domain/base/time.ts';
 import { measuredDurations } from '../../../src/domain/executions/feasibility/durations.ts';
-import { forecastFor } from '../../../src/domain/executions/feasibility/plan-forecast.ts';
+import { forecastFor } from '../../../src/domain/executions/feasibility/forecast.ts';
 import { specDiff } from '../../../src/domain/executions/protection/spec-diff.ts';
 import { EMPTY_GRAPH, type PlanDiff, planDiff } from '../../../src/domain/graph/diff/plan-diff.ts';
 import type { GraphRecord } from '../../../src/domain/graph/render/record.ts';

@@ -5,7 +5,7 @@ const unit = (id: string, ...more: string[]) => ({ id, objects: [id, ...more] })
 const needs = (from: string, to: string, field = 'spec') => ({
   from,
   to,
-  because: [{ from, to, rule: 'rule', field, certainty: 'certain' }],
+  because: [{ from, to, rule: 'rule', field, certainty: 'certain' as const }],
 });
 const [web, api, db] = [
   'Deployment.apps/shop/web',

@@ -1,10 +1,10 @@
 /** `antipode graph`: shows the published graph of a scenario. */
 
 import type { DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
+import { counted } from '../../domain/base/first-few.ts';
 import { newestFirst } from '../../domain/data/points/point-order.ts';
 import { renderDot, renderJson, renderMermaid } from '../../domain/graph/render/diagram.ts';
 import { type GraphRecord, omissionText } from '../../domain/graph/render/record.ts';
-import { count } from '../../domain/graph/render/text.ts';
 import { renderTree } from '../../domain/graph/render/tree.ts';
 import { describeFinding } from '../../domain/records/scenario/feasibility-finding.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
@@ -111,8 +111,8 @@ function ageNotes(record: GraphRecord, { graph }: DRScenarioStatus): readonly st
   return isSame
     ? []
     : [
-        `the newest recovery point has ${count(graph.objects, 'object')}, ${count(graph.units, 'unit')} and ` +
-          `${count(graph.edges, 'dependency')}: the published graph is stale. It is normally updated within seconds; ` +
+        `the newest recovery point has ${counted(graph.objects, 'object')}, ${counted(graph.units, 'unit')} and ` +
+          `${counted(graph.edges, 'dependency')}: the published graph is stale. It is normally updated within seconds; ` +
           "otherwise check the operator's log",
       ];
 }

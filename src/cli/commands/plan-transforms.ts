@@ -6,13 +6,13 @@
 
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
-import { firstLines } from '../../domain/base/first-few.ts';
+import { counted, firstLines } from '../../domain/base/first-few.ts';
 import { compileTransforms } from '../../domain/data/transforms/compile.ts';
 import {
   describeAddressUses,
   remainingUses,
 } from '../../domain/executions/feasibility/source-region/addresses.ts';
-import { count, type Style } from '../../domain/graph/render/text.ts';
+import type { Style } from '../../domain/graph/render/text.ts';
 import { wrapText } from '../../domain/graph/render/tree.ts';
 import { describeFinding } from '../../domain/records/scenario/feasibility-finding.ts';
 import { describeFailure, transformForRecovery } from '../../replication/points/transformed-point.ts';
@@ -123,7 +123,7 @@ export function transformLines(
     ),
   ];
   return [
-    style.bold(`Transforms: ${count(transforms.length, 'transform')}`),
+    style.bold(`Transforms: ${counted(transforms.length, 'transform')}`),
     ...transforms.flatMap((effect) => effectLines(effect, short, style)),
     ...limited(problems).flatMap((text) =>
       wrapText(`! ${text}`, WIDTH - 2, '  ').map((line) => style.warning(`  ${line}`)),
@@ -142,7 +142,7 @@ function effectLines(
     if (field === NAMESPACE_FIELD) moves.set(`${from} → ${to}`, (moves.get(`${from} → ${to}`) ?? 0) + 1);
   const lines = [
     ...[...moves].map(
-      ([move, number]) => `${count(number, 'object')} ${number === 1 ? 'moves' : 'move'}: ${move}`,
+      ([move, number]) => `${counted(number, 'object')} ${number === 1 ? 'moves' : 'move'}: ${move}`,
     ),
     ...changes
       .filter(({ field }) => field !== NAMESPACE_FIELD)
@@ -151,7 +151,7 @@ function effectLines(
       ({ object, by }) => `${short(object)} is not restored: ${by} of the recovery region is used`,
     ),
   ];
-  const what = objects.size === 0 ? 'changes nothing' : `changes ${count(objects.size, 'object')}`;
+  const what = objects.size === 0 ? 'changes nothing' : `changes ${counted(objects.size, 'object')}`;
   return [
     objects.size === 0 ? style.warning(`  ${name} ${what}`) : `  ${name} ${what}`,
     ...limited(lines).map((line) => `    ${line}`),

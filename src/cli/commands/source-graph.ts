@@ -11,7 +11,7 @@ import { knownClusterUid } from '../../domain/executions/health/cluster-identity
 import { type ComparedGraph, EMPTY_GRAPH } from '../../domain/graph/diff/plan-diff.ts';
 import { buildGraph } from '../../domain/graph/ordering/order.ts';
 import { describeCycle, describeUnknownEdge } from '../../domain/graph/types.ts';
-import { InvalidRulesError } from '../../domain/graph/user-rules/compiled.ts';
+import { InvalidRulesError } from '../../domain/graph/user-rules/compile.ts';
 import { type Collection, collect, dependencyDetailsOf } from '../../replication/capture/collect.ts';
 import { containedAddresses } from '../../replication/source/addresses.ts';
 import type { Connection } from '../../system/kube/client/kubeconfig.ts';

@@ -1,5 +1,7 @@
 /** Renders a plan as text or JSON. Pure. */
 
+import { counted } from '../../domain/base/first-few.ts';
+import { formatBytes } from '../../domain/base/progress.ts';
 import { formatDuration, type Millis, millis, parseDuration } from '../../domain/base/time.ts';
 import { rpoFindings } from '../../domain/executions/feasibility/feasibility.ts';
 import type { MonthlyCost } from '../../domain/executions/feasibility/monthly-cost.ts';
@@ -8,14 +10,7 @@ import type { SpecChange } from '../../domain/executions/protection/spec-diff.ts
 import { isEmptyDiff, type PlanDiff, type Prediction } from '../../domain/graph/diff/plan-diff.ts';
 import { NAMESPACE_RULE } from '../../domain/graph/infer/namespace-rule.ts';
 import type { Evidence } from '../../domain/graph/render/record.ts';
-import {
-  bytesText,
-  count,
-  keyShortener,
-  leftOutText,
-  type Style,
-  truncateMiddle,
-} from '../../domain/graph/render/text.ts';
+import { keyShortener, leftOutText, type Style, truncateMiddle } from '../../domain/graph/render/text.ts';
 import { ruleText, wrapText } from '../../domain/graph/render/tree.ts';
 import type { Finding } from '../../domain/records/scenario/feasibility-finding.ts';
 import { type TransformReport, transformLines } from '../commands/plan-transforms.ts';
@@ -81,7 +76,7 @@ export function specSection(changes: readonly SpecChange[], style: Style): reado
           ...change.removed.map((value) => [change.field, `- ${value}`]),
         ],
   );
-  return [style.bold(`Spec: ${count(rows.length, 'change')}`), ...table(rows, '  ')];
+  return [style.bold(`Spec: ${counted(rows.length, 'change')}`), ...table(rows, '  ')];
 }
 
 function transformSection(report: TransformReport, style: Style): readonly string[] {
@@ -124,13 +119,13 @@ function objectSection(diff: PlanDiff, short: Short, style: Style): readonly str
   const { objects, bytes, added, dropped } = diff;
   const title =
     `Objects: ${changed(objects.before, objects.after, String)}` +
-    `, ${changed(bytes.before, bytes.after, bytesText)}`;
+    `, ${changed(bytes.before, bytes.after, formatBytes)}`;
   if (isEmptyDiff(diff)) return [style.bold(title), '  the same objects in the same order'];
   const rows = [
-    ...added.map((object) => [`+ ${short(object.key)}`, bytesText(object.bytes), whyAdded(object, short)]),
+    ...added.map((object) => [`+ ${short(object.key)}`, formatBytes(object.bytes), whyAdded(object, short)]),
     ...dropped.map(({ key, bytes: size, leftOut }) => [
       `- ${short(key)}`,
-      bytesText(size),
+      formatBytes(size),
       leftOut === undefined ? 'no longer selected or needed' : leftOutText(leftOut),
     ]),
   ];
@@ -149,10 +144,10 @@ function whyAdded({ key, unit, because }: PlanDiff['added'][number], short: Shor
   // Every object depends on its namespace, so prefer any other reason.
   const [first] = because.filter(({ rule }) => rule !== NAMESPACE_RULE);
   if (first !== undefined) {
-    const others = because.length > 1 ? ` and ${count(because.length - 1, 'other')}` : '';
+    const others = because.length > 1 ? ` and ${counted(because.length - 1, 'other')}` : '';
     return `needed by ${short(first.from)} (${first.rule})${others}`;
   }
-  if (because.length > 0) return `holds ${count(because.length, 'object')} of the plan`;
+  if (because.length > 0) return `holds ${counted(because.length, 'object')} of the plan`;
   return unit === undefined || unit === key ? 'selected' : `part of ${short(unit)}`;
 }
 
@@ -192,7 +187,7 @@ function orderSection({ reordered }: PlanDiff, short: Short, style: Style): read
     `wave ${before} -> ${after}`,
     after > before ? 'starts later' : 'starts earlier',
   ]);
-  return [style.bold(`Order: ${count(rows.length, 'unit')} would move`), ...listed(rows)];
+  return [style.bold(`Order: ${counted(rows.length, 'unit')} would move`), ...listed(rows)];
 }
 
 function pathSection({ longestPath: { before, after } }: PlanDiff, short: Short, style: Style) {
@@ -200,7 +195,7 @@ function pathSection({ longestPath: { before, after } }: PlanDiff, short: Short,
   if (isEqual) return [];
   const path = (units: readonly string[]) => units.map(short).join(' → ');
   return [
-    style.bold(`Longest path: ${changed(before.length, after.length, (length) => count(length, 'unit'))}`),
+    style.bold(`Longest path: ${changed(before.length, after.length, (length) => counted(length, 'unit'))}`),
     ...(before.length === 0 ? [] : indented(`before: ${path(before)}`)),
     ...(after.length === 0 ? [] : indented(`after: ${path(after)}`)),
   ];

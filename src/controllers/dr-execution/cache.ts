@@ -8,7 +8,7 @@ import type { Findings } from '../../api/v1alpha1/dr-execution-report.ts';
 import { between, type Millis, millis, type Tick } from '../../domain/base/time.ts';
 import type { Refusal } from '../../domain/executions/admission/admit.ts';
 import type { StoreFacts } from '../../domain/executions/admission/available-points.ts';
-import type { CompiledReadiness } from '../../domain/graph/user-rules/compile.ts';
+import type { CompiledReadiness } from '../../domain/graph/user-rules/expression.ts';
 import type { PointManifest } from '../../domain/objects/point-format/point.ts';
 import type { Observation } from '../../domain/records/journal/reducer.ts';
 import type { RefillMemory, RefillState } from '../../recovery/refill/plan.ts';

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { openPoint as aPoint, depsOf, engineOf, worldOf } from '../../../test/support/dr-execution/world.ts';
 import { servicesOf } from '../../../test/support/services.ts';
-import { InvalidRulesError } from '../../domain/graph/user-rules/compiled.ts';
+import { InvalidRulesError } from '../../domain/graph/user-rules/compile.ts';
 import { StoreError } from '../../system/store/store.ts';
 import { emptyCache } from './cache.ts';
 import { openPoint, reasonOf } from './open-point.ts';

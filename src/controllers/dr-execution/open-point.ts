@@ -6,7 +6,7 @@ import type { DRExecutionReason } from '../../api/v1alpha1/reasons/dr-execution.
 import { millis, seconds } from '../../domain/base/time.ts';
 import { inStoreOf } from '../../domain/data/points/point-data.ts';
 import type { PointFacts } from '../../domain/executions/admission/choose-point.ts';
-import { InvalidRulesError } from '../../domain/graph/user-rules/compiled.ts';
+import { InvalidRulesError } from '../../domain/graph/user-rules/compile.ts';
 import { hasTrait } from '../../domain/records/journal/plan-kind.ts';
 import { subjectOf } from '../../domain/records/journal/step-kinds.ts';
 import { type OpenPoint, PointDamagedError, type TransformedPoint } from '../../replication/engine.ts';

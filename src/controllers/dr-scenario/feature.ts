@@ -8,7 +8,7 @@ import type { Transfer } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import type { ConditionUpdate } from '../../domain/base/conditions.ts';
 import { type Instant, millis, minutes } from '../../domain/base/time.ts';
 import type { PastCaptures } from '../../domain/executions/protection/past-captures.ts';
-import { InvalidRulesError } from '../../domain/graph/user-rules/compiled.ts';
+import { InvalidRulesError } from '../../domain/graph/user-rules/compile.ts';
 import type { Observed } from '../../domain/records/scenario/observed-problems.ts';
 import { PointDamagedError } from '../../replication/engine.ts';
 import { InvalidTransformsError } from '../../replication/points/transformed-point.ts';

@@ -25,9 +25,9 @@ export function withoutRepeatedCauses(message: string): string {
   return more === 0 ? message : `${kept.join('; ')}; and ${more} more with the same cause`;
 }
 
-/** Formats a count with its noun: `1 object`, `2 objects`. @param singular a noun whose plural adds an s */
+/** Formats a count with its noun: `1 object`, `2 objects`, `0 dependencies`. @param singular a regular noun */
 export const counted = (count: number, singular: string): string =>
-  `${count} ${singular}${count === 1 ? '' : 's'}`;
+  `${count} ${count === 1 ? singular : `${singular.replace(/(?<![aeiou])y$/, 'ie')}s`}`;
 
 const MAX_LISTED = 8;
 /** A condition's message has at most 4096 characters, and callers add a few words. */

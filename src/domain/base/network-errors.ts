@@ -82,14 +82,10 @@ const TABLE: readonly (readonly [code: string, category: NetworkErrorCategory, d
   ['HTTPParserError', 'protocol', NOT_HTTP],
 ];
 
-const BY_CODE: ReadonlyMap<string, NetworkError> = new Map(
-  TABLE.map(([code, category, description]) => [code, { category, description }]),
-);
-
 /** Returns the category and description of an error code, or undefined if it is not a known network error. */
 export function classifyNetworkError(code: string): NetworkError | undefined {
-  const known = BY_CODE.get(code);
-  if (known !== undefined) return known;
+  const known = TABLE.find(([one]) => one === code);
+  if (known !== undefined) return { category: known[1], description: known[2] };
   if (code.startsWith('ERR_TLS_') || code.startsWith('ERR_SSL_'))
     return { category: 'tls-handshake', description: `${HANDSHAKE_FAILED} (${code})` };
   return code.startsWith('HPE_') ? { category: 'protocol', description: NOT_HTTP } : undefined;

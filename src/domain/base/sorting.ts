@@ -7,12 +7,7 @@ export function compareText(a: string, b: string): number {
 }
 
 /** The fields that identify an edge. The full type is not imported, because browser code uses this module too. */
-interface EdgeKey {
-  readonly from: string;
-  readonly to: string;
-  readonly rule: string;
-  readonly field: string;
-}
+type EdgeKey = Readonly<Record<'from' | 'to' | 'rule' | 'field', string>>;
 
 export function compareEdges(a: EdgeKey, b: EdgeKey): number {
   return (

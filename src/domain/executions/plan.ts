@@ -9,11 +9,12 @@ import type { KubeObject } from '../../api/object.ts';
 import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { PlannedReplicator, ReplicatorStatus } from '../../api/v1alpha1/dr-scenario-replicators.ts';
-import { indexBy } from '../base/alike.ts';
 import { type Instant, instant, toRfc3339 } from '../base/time.ts';
 import { clientUnits } from '../data/replicators/clients.ts';
 import { drTestNamespace } from '../data/transforms/test-namespaces.ts';
 import { type DnsDependencies, type PlannedPoint, runsToCompletion } from '../graph/dns-dependencies.ts';
+import { cyclesAmong, type Edge } from '../graph/ordering/topology.ts';
+import type { Unit } from '../graph/types.ts';
 import { namespaceMapper, renameNamespaceInKey } from '../objects/namespace-mapping.ts';
 import { fitsPlanned } from '../records/journal/journal-size.ts';
 import { hasTimedOut } from '../records/journal/reducer.ts';
@@ -44,8 +45,8 @@ type Ran = 'ended' | 'begun';
 export interface PlanInput {
   /** For messages: `recovery point dr-shop-20260301120000`. */
   readonly name: string;
-  readonly units: readonly { readonly id: string; readonly objects: readonly string[] }[];
-  readonly edges: readonly { readonly from: string; readonly to: string }[];
+  readonly units: readonly Unit[];
+  readonly edges: readonly Edge[];
   /** The units that an earlier execution has run, by ID. */
   readonly ran?: ReadonlyMap<string, Ran>;
   /** The check names of a DR test. If absent, the plan has no check or cleanup steps. */
@@ -139,23 +140,14 @@ const tooLarge = (cause: string): PlanProblem => ({
   remedy: 'split the scenario into several, by namespaces or labels',
 });
 
-/** Detects dependency cycles with Kahn's algorithm. Any remaining step is in a cycle or depends on one. */
 function cycleProblem(steps: readonly StepStatus[]): PlanProblem | undefined {
-  const open = new Map(steps.map((step) => [step.id, (step.needs ?? []).length]));
-  const dependants = indexBy(steps, ({ needs = [] }) => needs);
-  const free = [...open].filter(([, count]) => count === 0).map(([id]) => id);
-  for (let id = free.pop(); id !== undefined; id = free.pop()) {
-    open.delete(id);
-    for (const { id: dependant } of dependants.get(id) ?? []) {
-      const left = (open.get(dependant) ?? 0) - 1;
-      open.set(dependant, left);
-      if (left === 0) free.push(dependant);
-    }
-  }
-  if (open.size === 0) return undefined;
-  const units = steps.filter(({ id }) => open.has(id)).map(subjectOf);
+  const needsById = new Map(steps.map(({ id, needs = [] }) => [id, needs]));
+  const inCycles = new Set(cyclesAmong([...needsById.keys()], needsById).flat());
+  const units = steps.filter(({ id }) => inCycles.has(id)).map(subjectOf);
   const cause = `dependency cycle between units ${units.slice(0, 5).join(', ')}`;
-  return { object: units[0] ?? '', cause, remedy: 'choose another recovery point' };
+  return units[0] === undefined
+    ? undefined
+    : { object: units[0], cause, remedy: 'choose another recovery point' };
 }
 
 /**

@@ -1,6 +1,6 @@
 /** Finds in live objects what would keep a PVC from being replaced, or a Pod from starting again. Pure. */
 import { arrayAt, at, fieldsAt, parseJson, textAt } from '../../api/fields.ts';
-import { controllerOf, groupOf, type KubeObject, objectKey, refKey } from '../../api/object.ts';
+import { controllerOf, type KubeObject, objectKey, refKey } from '../../api/object.ts';
 import { FIELD_MANAGER } from '../../api/ownership.ts';
 import { firstFew } from '../base/first-few.ts';
 import { parseQuantity } from '../base/quantity.ts';
@@ -8,8 +8,10 @@ import { canCatchUp, companionsOf } from '../data/databases/consistency-groups.t
 import { isProvisioned } from '../data/volumes/folders.ts';
 import { pvcNameFromKey } from '../data/volumes/unprotected.ts';
 import { describeTracker, trackerOf } from '../graph/gitops/tracking.ts';
-import { references } from '../graph/references.ts';
+import { podInputs } from '../graph/infer/pods.ts';
+import { ownerKey } from '../objects/kinds.ts';
 import { LAST_APPLIED } from '../objects/labels.ts';
+import { podTemplatesOf } from '../objects/pod-template.ts';
 import type { PointVolume } from '../objects/point-format/point.ts';
 import { describeFinding } from '../records/scenario/feasibility-finding.ts';
 
@@ -63,23 +65,13 @@ export function partialDatabases(created: readonly PointVolume[], live: readonly
   return found;
 }
 
-const READ_AT_START: readonly string[] = ['ConfigMap', 'Secret', 'PersistentVolumeClaim'];
-
 /** The keys of the objects that a running Pod can do without, but its replacement cannot. */
 export function neededToRestart(pod: KubeObject): readonly string[] {
-  const { namespace = '' } = pod.metadata;
   const owner = controllerOf(pod);
-  const inputs = references([pod], { infer: true }).missing.filter(
-    ({ to, optional, certainty, field }) =>
-      !optional &&
-      certainty === 'certain' &&
-      READ_AT_START.includes(to.kind) &&
-      !field.includes('imagePullSecrets'),
-  );
-  return [
-    ...(owner === undefined ? [] : [refKey({ ...owner, group: groupOf(owner.apiVersion), namespace })]),
-    ...new Set(inputs.map(({ to }) => refKey(to))),
-  ];
+  const inputs = podTemplatesOf(pod)
+    .flatMap((template) => podInputs(pod, template))
+    .flatMap(({ to, optional }) => (optional === true ? [] : refKey(to)));
+  return [...(owner === undefined ? [] : [ownerKey(pod, owner)]), ...new Set(inputs.toSorted())];
 }
 
 /**

@@ -12,7 +12,7 @@ import { anObject } from '../../../test/support/objects.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { readinessSignalsOf } from './readiness/signals.ts';
 import { readinessOf } from './readiness.ts';
-import { compiledReadiness } from './user-rules/compiled.ts';
+import { compiledReadiness } from './user-rules/compile.ts';
 
 const rows: readonly ReadinessRow[] = [
   ['custom, without conditions', custom({ observedGeneration: undefined }), 'ready'],

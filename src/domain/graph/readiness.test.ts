@@ -9,7 +9,7 @@ import {
 } from '../../../test/support/graph/readiness.ts';
 import { anObject } from '../../../test/support/objects.ts';
 import { readinessOf } from './readiness.ts';
-import { compiledReadiness } from './user-rules/compiled.ts';
+import { compiledReadiness } from './user-rules/compile.ts';
 
 const accountToken = (data: object) =>
   anObject('Secret', 'shop/web-token', {

@@ -5,8 +5,7 @@
 
 import { type KubeObject, refKey } from '../../api/object.ts';
 import { compareEdges, compareText } from '../base/sorting.ts';
-import { cachedInventory, type Inventory, perInventory } from '../objects/inventory.ts';
-import type { KindLookup } from '../objects/kinds.ts';
+import { type Inventory, perInventory } from '../objects/inventory.ts';
 import { CRDS_FIRST_RULE, crdEdges } from './infer/access.ts';
 import { admissionEdges } from './infer/admission.ts';
 import { producerOf } from './infer/operators.ts';
@@ -15,27 +14,7 @@ import { inferenceTable, type RuleTable, structureTable } from './infer/rules.ts
 import { stateEdges } from './infer/state-first.ts';
 import type { ObjectEdge, Reference } from './types.ts';
 
-export interface References {
-  /** Edges whose target is among the objects. They are sorted and never lead from an object to itself. */
-  readonly edges: readonly ObjectEdge[];
-  /** References whose target is neither among the objects nor produced by one of them, sorted. */
-  readonly missing: readonly Reference[];
-}
-
-/**
- * @param infer if false, only namespaces, CRDs and owners count
- * @param lookup identifies CRDs and owners that are not among the objects; without it they remain unknown
- */
-export function references(
-  objects: readonly KubeObject[],
-  { infer, lookup }: { readonly infer: boolean; readonly lookup?: KindLookup },
-): References {
-  const inventory = cachedInventory(objects, lookup);
-  const unproduced = missingIn(inventory, infer).filter(({ isProduced }) => !isProduced);
-  return { edges: edgesIn(inventory, infer), missing: unproduced.map(referenceOf) };
-}
-
-/** Returns the edges of {@link references} for objects that are already indexed. */
+/** Returns the edges whose target is among the objects. They are sorted and never lead from an object to itself. */
 export function edgesIn(
   inventory: Inventory,
   infer: boolean,
@@ -85,7 +64,7 @@ export interface Missing {
 const missing = perInventory(() => new Map<boolean, readonly Missing[]>());
 
 /**
- * Returns the missing targets of {@link references} for objects that are already indexed. Converting every one
+ * Returns the references whose target is not among the objects, sorted. Converting every one
  * with {@link referenceOf} is much more expensive, so that is left to the caller.
  */
 export function missingIn(inventory: Inventory, infer: boolean): readonly Missing[] {
@@ -148,24 +127,20 @@ const compareMatches = (a: RuleMatch, b: RuleMatch): number =>
   compareText(a.found.field, b.found.field);
 
 /** @returns undefined if the target is neither present nor produced by an operator, or is the referrer itself */
-function edgeOf(from: string, { key, rule, found }: RuleMatch, inventory: Inventory): ObjectEdge | undefined {
+function edgeOf(from: string, match: RuleMatch, inventory: Inventory): ObjectEdge | undefined {
   // If an operator will create the missing target, wait for the custom resource that produces it.
-  const producer = inventory.objects.has(key) ? undefined : producerOf(key, inventory);
-  if (producer === undefined && !inventory.objects.has(key)) return undefined;
-  const to = producer === undefined ? key : refKey(producer);
-  if (to === from) return undefined;
-  const edge = { from, to, rule: rule.name, field: found.field, certainty: rule.certainty };
-  return found.matched === undefined ? edge : { ...edge, matched: found.matched };
+  const to = inventory.objects.has(match.key) ? match.key : producerOf(match.key, inventory);
+  return to === undefined || to === from ? undefined : { from, to, ...evidenceOf(match) };
+}
+
+function evidenceOf({ rule, found: { field, matched } }: RuleMatch): Omit<ObjectEdge, 'from' | 'to'> {
+  return { rule: rule.name, field, certainty: rule.certainty, ...(matched !== undefined && { matched }) };
 }
 
 /** Returns the reference with its evidence, for display and for dependency discovery. */
 export function referenceOf(missed: Missing): Reference {
   const { from, match } = missed;
-  const { rule, found } = match;
-  const { to, field, matched } = found;
-  const optional = isOptional(missed);
-  const reference = { from, to, rule: rule.name, field, certainty: rule.certainty, optional };
-  return matched === undefined ? reference : { ...reference, matched };
+  return { from, to: match.found.to, ...evidenceOf(match), optional: isOptional(missed) };
 }
 
 /** Whether the referrer works without the target, or the target is created without being copied. */

@@ -2,8 +2,9 @@
  * The types of the dependency graph, and the messages for its errors. Objects refer to other objects. They are grouped
  * into units (a workload and the objects that only it needs), and a restore follows the edges between units.
  */
+
 import type { KubeObject, ObjectRef } from '../../api/object.ts';
-import type { CompiledReadiness } from './user-rules/compile.ts';
+import type { CompiledReadiness } from './user-rules/expression.ts';
 
 /**
  * An edge is `certain` if it comes from a field that means exactly that. It is `likely` if it is inferred from a

@@ -6,7 +6,7 @@
 import { arrayAt, fieldsAt, textAt } from '../../api/fields.ts';
 import { type KubeObject, type ObjectRef, objectKey, refOf } from '../../api/object.ts';
 import { memoize } from '../base/memoize.ts';
-import { isCustom, type KindLookup, kindName, kindOf, NO_LOOKUP } from './kinds.ts';
+import { BINDING_KINDS, isCustom, type KindLookup, kindName, kindOf, NO_LOOKUP } from './kinds.ts';
 import { LabelIndex, type LabelSelector, labelsAt } from './labels.ts';
 import { podTemplatesOf } from './pod-template.ts';
 
@@ -105,7 +105,7 @@ const ACCOUNT_AS_USER = /^system:serviceaccount:([^:]+):([^:]+)$/;
  * ServiceAccounts, everyone) are ignored, because they are not specific to an application.
  */
 export function granteesOf(object: KubeObject): readonly string[] {
-  if (!BINDING_KINDS.has(kindOf(object))) return [];
+  if (!BINDING_KINDS.includes(kindOf(object))) return [];
   return arrayAt(object, 'subjects').flatMap((subject) => {
     const name = textAt(subject, 'name') ?? '';
     if (textAt(subject, 'kind') === 'Group' && name.startsWith(ACCOUNTS_OF_NAMESPACE)) {
@@ -136,11 +136,6 @@ export function serviceAccountOfSubject(
     return undefined;
   return { namespace: accountNamespace, name };
 }
-
-const BINDING_KINDS: ReadonlySet<string> = new Set([
-  'RoleBinding.rbac.authorization.k8s.io',
-  'ClusterRoleBinding.rbac.authorization.k8s.io',
-]);
 
 /**
  * Memoises an index that a family of rules needs. It is built on first use and once per inventory, because rules

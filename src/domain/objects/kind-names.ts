@@ -6,7 +6,7 @@
 
 import { textAt, textsAt } from '../../api/fields.ts';
 import type { KubeObject, ObjectRef } from '../../api/object.ts';
-import { isCustom, type KindLookup, kindName, kindOf, NO_LOOKUP } from './kinds.ts';
+import { isCustom, type KindLookup, kindName, kindOf, NO_LOOKUP, parseKindName } from './kinds.ts';
 
 /** By kind, as `kubectl api-resources` lists them (Kubernetes 1.38). */
 const SHORT_NAMES: ReadonlyMap<string, readonly string[]> = new Map([
@@ -60,15 +60,12 @@ export function kindMatcher(
   texts: readonly string[],
   lookup: KindLookup = NO_LOOKUP,
 ): (kind: Kind) => boolean {
-  const written = texts.map((text) => {
-    const [name = '', ...group] = text.toLowerCase().split('.');
-    return { name, group: group.join('.') };
-  });
+  const written = texts.map((text) => parseKindName(text.toLowerCase()));
   const cache = new Map<string, boolean>();
   return (kind) =>
     cache.getOrInsertComputed(kindName(kind.group, kind.kind), () => {
       const aliases = kindAliases(kind, lookup);
-      return written.some(({ name, group }) => aliases.has(name) && isGroup(group, kind.group));
+      return written.some((one) => aliases.has(one.kind) && isGroup(one.group, kind.group));
     });
 }
 

@@ -2,7 +2,9 @@
  * Facts about kinds: their version-independent names, which of them are built into Kubernetes, and the order in
  * which they are applied when no reference determines it.
  */
-import { groupOf, type KubeObject, type ObjectRef } from '../../api/object.ts';
+
+import { definedFields } from '../../api/fields.ts';
+import { groupOf, type KubeObject, type ObjectRef, type OwnerReference, refKey } from '../../api/object.ts';
 import { memoize } from '../base/memoize.ts';
 
 /**
@@ -15,6 +17,12 @@ export const kindOf = memoize((object: KubeObject): string =>
 
 export function kindName(group: string, kind: string): string {
   return group === '' ? kind : `${kind}.${group}`;
+}
+
+/** The inverse of {@link kindName}. */
+export function parseKindName(text: string): Pick<ObjectRef, 'group' | 'kind'> {
+  const [kind = '', ...group] = text.split('.');
+  return { group: group.join('.'), kind };
 }
 
 /** Like {@link kindOf}, for a reference. */
@@ -126,3 +134,13 @@ const RANKS: ReadonlyMap<string, number> = new Map([
 export const applyRank = (kind: string): number => RANKS.get(kind) ?? APPLY_ORDER.length;
 
 export const VOLSYNC_API = 'volsync.backube/v1alpha1';
+
+const inRbac = (kind: string): string => `${kind}.rbac.authorization.k8s.io`;
+export const BINDING_KINDS: readonly string[] = ['RoleBinding', 'ClusterRoleBinding'].map(inRbac);
+export const RBAC_KINDS: readonly string[] = [...['Role', 'ClusterRole'].map(inRbac), ...BINDING_KINDS];
+
+/** The key of an owner in the object's own namespace. */
+export const ownerKey = (
+  { metadata: { namespace } }: KubeObject,
+  { apiVersion, kind, name }: OwnerReference,
+): string => refKey({ group: groupOf(apiVersion), kind, name, ...definedFields({ namespace }) });

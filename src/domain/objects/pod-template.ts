@@ -24,10 +24,6 @@ const TEMPLATE_PATHS: ReadonlyMap<string, readonly string[]> = new Map([
   ['Pod', []],
 ]);
 
-const SPEC_PATHS: ReadonlyMap<string, string> = new Map(
-  [...TEMPLATE_PATHS].map(([kind, path]) => [kind, [...path, 'spec'].join('.')]),
-);
-
 /** Built-in kinds that run pods; each is a unit of its own. */
 export const WORKLOAD_KINDS: readonly string[] = [...TEMPLATE_PATHS.keys()];
 
@@ -52,7 +48,7 @@ function findTemplates(object: KubeObject): readonly PodTemplate[] {
   const spec = fieldsAt(object, ...path, 'spec');
   if (spec === undefined) return [];
   const labels = labelsAt(object, ...path, 'metadata', 'labels');
-  return [{ spec, path: SPEC_PATHS.get(kindOf(object)) ?? '', labels }];
+  return [{ spec, path: [...path, 'spec'].join('.'), labels }];
 }
 
 /** A VM's launcher Pod has the labels of its template, and three that KubeVirt adds. */

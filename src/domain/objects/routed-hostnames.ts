@@ -146,5 +146,5 @@ export function routesOf(hostname: string, objects: Iterable<KubeObject>): reado
   for (const object of objects) {
     for (const name of hostnamesRoutedBy(object)) nearest.get(name)?.add(objectKey(object));
   }
-  return [...nearest.values()].flatMap((keys) => (keys.size === 0 ? [] : [[...keys]]))[0] ?? [];
+  return [...(nearest.values().find(({ size }) => size > 0) ?? [])];
 }

@@ -28,7 +28,7 @@ import {
   unknownNameWarnings,
 } from '../../domain/graph/selection/warnings.ts';
 import type { Inclusion, Reference } from '../../domain/graph/types.ts';
-import { compiledRules } from '../../domain/graph/user-rules/compiled.ts';
+import { compiledRules } from '../../domain/graph/user-rules/compile.ts';
 import { type Kind, kindMatcher } from '../../domain/objects/kind-names.ts';
 import { isCustomResource, kindName, kindOf } from '../../domain/objects/kinds.ts';
 import { WORKLOAD_KINDS } from '../../domain/objects/pod-template.ts';

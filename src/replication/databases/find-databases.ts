@@ -1,6 +1,8 @@
 /** Finds the databases on a scenario's PVCs: by their processes if commands may run, and otherwise by the Pod's spec. */
+
 import { controllerOf, type KubeObject } from '../../api/object.ts';
 import type { DatabaseProfile, DatabasesSpec } from '../../api/v1alpha1/dr-scenario-databases.ts';
+import { isWithin } from '../../domain/base/paths.ts';
 import { type Millis, seconds } from '../../domain/base/time.ts';
 import { holdLimit, type LockableMember } from '../../domain/data/databases/copy-plan.ts';
 import { parseHealth } from '../../domain/data/databases/health.ts';
@@ -188,7 +190,7 @@ async function recognise(
 
 /** A user's profile is alone responsible for its paths, because two locks on the same data would block each other. */
 function replaces({ profile, paths }: Recognised, other: Recognised): boolean {
-  const overlap = (a: string, b: string) => `${a}/`.startsWith(`${b}/`) || `${b}/`.startsWith(`${a}/`);
+  const overlap = (a: string, b: string) => isWithin(a, [b]) || isWithin(b, [a]);
   return (
     builtIn(profile.name) === undefined &&
     (paths?.some((path) => other.paths?.some((its) => overlap(path, its)) ?? true) ?? true)

@@ -1,4 +1,5 @@
 /** Runs restic as a child process of the operator, within the memory that the container has left. */
+
 import { isUtf8 } from 'node:buffer';
 import { spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
@@ -7,7 +8,8 @@ import { tmpdir, totalmem } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { parseJson } from '../../api/fields.ts';
-import { ifAccessible, isWithin } from '../../mover-pod/files.ts';
+import { isWithin } from '../../domain/base/paths.ts';
+import { ifAccessible } from '../../mover-pod/files.ts';
 import { intactReplacement, REPLACES_TAG } from '../../mover-pod/replacement.ts';
 import { environmentOf, flagsOf } from '../../mover-pod/restic.ts';
 import { onAbort } from '../../system/runtime/deadline.ts';

@@ -8,11 +8,7 @@ import type { TransformSpec } from '../../api/v1alpha1/dr-scenario-transforms.ts
 import { firstFew } from '../../domain/base/first-few.ts';
 import { valueAt } from '../../domain/base/json-pointer.ts';
 import type { MissingDependency } from '../../domain/data/platform/missing-dependency.ts';
-import {
-  type CompiledTransforms,
-  compileTransforms,
-  describeTransformProblem,
-} from '../../domain/data/transforms/compile.ts';
+import { type CompiledTransforms, compileTransforms } from '../../domain/data/transforms/compile.ts';
 import { transformLimits } from '../../domain/data/transforms/limits.ts';
 import { renamedKey } from '../../domain/data/transforms/namespaces.ts';
 import { transformManifest } from '../../domain/data/transforms/transform-manifest.ts';
@@ -36,7 +32,7 @@ export class InvalidTransformsError extends Error {
 export function compiledTransforms(transforms: readonly TransformSpec[]): CompiledTransforms {
   const compiled = compileTransforms(transforms, []);
   if (compiled.kind === 'compiled') return compiled.transforms;
-  throw new InvalidTransformsError(compiled.problems.map(describeTransformProblem).join('; '));
+  throw new InvalidTransformsError(compiled.problems.join('; '));
 }
 
 /** Compiles transforms with the limits of the access rules. @throws InvalidTransformsError */

@@ -6,8 +6,7 @@ import type { KubeObject } from '../../../src/api/object.ts';
 import { readinessContext } from '../../../src/controllers/dr-execution/steps/readiness-context.ts';
 import { readinessOf } from '../../../src/domain/graph/readiness.ts';
 import type { Readiness } from '../../../src/domain/graph/types.ts';
-import type { UserReadiness } from '../../../src/domain/graph/user-rules/compile.ts';
-import { compiledReadiness } from '../../../src/domain/graph/user-rules/compiled.ts';
+import { compiledReadiness, type UserReadiness } from '../../../src/domain/graph/user-rules/compile.ts';
 import { connect } from '../connect.ts';
 
 export interface ReadinessChecker {

@@ -9,7 +9,7 @@ import type { Findings } from '../../../api/v1alpha1/dr-execution-report.ts';
 import { formatDuration, type Millis, millis, seconds, type Tick } from '../../../domain/base/time.ts';
 import { MAX_CONCURRENT_UNITS } from '../../../domain/executions/concurrency.ts';
 import { mergeFindings } from '../../../domain/executions/findings.ts';
-import { InvalidRulesError } from '../../../domain/graph/user-rules/compiled.ts';
+import { InvalidRulesError } from '../../../domain/graph/user-rules/compile.ts';
 import {
   batchTime,
   plannedMovePoll,

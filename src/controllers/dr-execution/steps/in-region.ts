@@ -4,8 +4,8 @@ import { fromRfc3339, type Instant, instant } from '../../../domain/base/time.ts
 import { drTestIdentity } from '../../../domain/data/transforms/test-namespaces.ts';
 import { allowedDataLoss } from '../../../domain/executions/protection/loss.ts';
 import { adoptionOf } from '../../../domain/graph/gitops/adoption.ts';
-import type { CompiledReadiness } from '../../../domain/graph/user-rules/compile.ts';
-import { compiledReadiness } from '../../../domain/graph/user-rules/compiled.ts';
+import { compiledReadiness } from '../../../domain/graph/user-rules/compile.ts';
+import type { CompiledReadiness } from '../../../domain/graph/user-rules/expression.ts';
 import { hasTrait } from '../../../domain/records/journal/plan-kind.ts';
 import type { Observation } from '../../../domain/records/journal/reducer.ts';
 import type { DeployedRegion } from '../../../recovery/gitops/deployer-hosts.ts';

@@ -7,7 +7,7 @@ import { readyEndpoints } from '../../../domain/data/readiness-baseline/endpoint
 import { WEBHOOK_KINDS } from '../../../domain/graph/infer/extension.ts';
 import { backendsOf } from '../../../domain/graph/readiness/rules.ts';
 import type { ReadinessContext } from '../../../domain/graph/types.ts';
-import type { CompiledReadiness } from '../../../domain/graph/user-rules/compile.ts';
+import type { CompiledReadiness } from '../../../domain/graph/user-rules/expression.ts';
 import { kindOf } from '../../../domain/objects/kinds.ts';
 import type { PointManifest, PointObject } from '../../../domain/objects/point-format/point.ts';
 import type { Cluster, ListOptions } from '../../../system/kube/cluster.ts';

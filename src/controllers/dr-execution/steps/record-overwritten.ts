@@ -6,7 +6,7 @@ import { seconds } from '../../../domain/base/time.ts';
 import { inStoreOf } from '../../../domain/data/points/point-data.ts';
 import { belongsTo } from '../../../domain/executions/fencing/pod-membership.ts';
 import { ACTIVATION_FIELDS, adoptionPolicyOf } from '../../../domain/graph/gitops/adoption.ts';
-import { InvalidRulesError } from '../../../domain/graph/user-rules/compiled.ts';
+import { InvalidRulesError } from '../../../domain/graph/user-rules/compile.ts';
 import { podTemplatesOf } from '../../../domain/objects/pod-template.ts';
 import type { Conflicts } from '../../../domain/records/journal/conflicts.ts';
 import { reversedSpec } from '../../../domain/records/scenario/reverse-replication.ts';

@@ -10,7 +10,7 @@ import { type Judgement, lossesIn } from '../../../domain/data/points/source-los
 import { copyErrorsOf } from '../../../domain/data/volumes/carry-forward.ts';
 import { isCaptureRequested } from '../../../domain/executions/protection/requested-capture.ts';
 import { describeCycle, describeUnknownEdge } from '../../../domain/graph/types.ts';
-import { InvalidRulesError } from '../../../domain/graph/user-rules/compiled.ts';
+import { InvalidRulesError } from '../../../domain/graph/user-rules/compile.ts';
 import { captureObstacle, UnsettledRestoreError } from '../../../recovery/pvc-restore/unsettled.ts';
 import type { CaptureResult, PublishedPoint, VerifyResult } from '../../../replication/engine.ts';
 import { NewestKeyMissingError } from '../../../replication/points/list.ts';

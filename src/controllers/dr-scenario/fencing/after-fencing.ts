@@ -13,7 +13,7 @@ import type { FencingRun } from '../../../domain/executions/fencing/next-action.
 import { type FencingState, FORMER_REGION_ADVICE } from '../../../domain/executions/fencing/state.ts';
 import { withoutEarlier } from '../../../domain/executions/fencing/unfenced-regions.ts';
 import { adoptionPolicyOf } from '../../../domain/graph/gitops/adoption.ts';
-import { InvalidRulesError } from '../../../domain/graph/user-rules/compiled.ts';
+import { InvalidRulesError } from '../../../domain/graph/user-rules/compile.ts';
 import { reversedSpec } from '../../../domain/records/scenario/reverse-replication.ts';
 import { listPublishedRecords } from '../../../recovery/dns/external-dns.ts';
 import { findStrangers } from '../../../recovery/fencing/divergence/strangers.ts';

@@ -23,7 +23,7 @@ import { damagedKeptPoints, keptPoints, setAsidePoints } from '../../../domain/d
 import { confirmedSinceCapture } from '../../../domain/data/points/point-age.ts';
 import { traitsOf } from '../../../domain/data/volumes/methods.ts';
 import { mayDelete } from '../../../domain/executions/deletion/may-delete.ts';
-import { InvalidRulesError } from '../../../domain/graph/user-rules/compiled.ts';
+import { InvalidRulesError } from '../../../domain/graph/user-rules/compile.ts';
 import { isBucket } from '../../../domain/objects/point-format/store-url.ts';
 import { moves } from '../../../domain/records/journal/plan-kind.ts';
 import { hasBegun, wasRolledBack } from '../../../domain/records/journal/rollback.ts';

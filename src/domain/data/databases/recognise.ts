@@ -1,7 +1,9 @@
 /** Decides which containers may run a database, which profiles match them, and which PVCs have their data. Pure. */
+
 import { arrayAt, at, numberAt, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import type { DatabaseProfile } from '../../../api/v1alpha1/dr-scenario-databases.ts';
+import { isWithin } from '../../base/paths.ts';
 import { matchesWildcard } from '../../base/wildcard.ts';
 import { hasTerminated } from '../../objects/status.ts';
 import { DETECT_SCRIPT } from './built-in.ts';
@@ -71,7 +73,7 @@ export const mountAt = <M extends Mount>(
   { volumes }: { readonly volumes: readonly M[] },
 ): M | undefined =>
   volumes
-    .filter((mount) => `${path}/`.startsWith(`${mount.path}/`))
+    .filter((mount) => isWithin(path, [mount.path]))
     .toSorted((a, b) => b.path.length - a.path.length)[0];
 
 /**

@@ -3,14 +3,14 @@ import {
   type TransformSpec,
   transforms as transformsSchema,
 } from '../../../api/v1alpha1/dr-scenario-transforms.ts';
-import { compileTransforms, describeTransformProblem } from './compile.ts';
+import { compileTransforms } from './compile.ts';
 
 function problems(
   specs: readonly TransformSpec[],
   namespaces: readonly string[] = ['shop', 'pay'],
 ): readonly string[] {
   const compiled = compileTransforms(transformsSchema.parse(specs), namespaces);
-  return compiled.kind === 'compiled' ? [] : compiled.problems.map(describeTransformProblem);
+  return compiled.kind === 'compiled' ? [] : compiled.problems;
 }
 
 const names = (...pairs: readonly (readonly [string, string])[]) => pairs.map(([from, to]) => ({ from, to }));

@@ -39,40 +39,29 @@ export interface CompiledTransforms {
   readonly limits?: TransformLimits | undefined;
 }
 
-export interface TransformProblem {
-  readonly transform: string;
-  /** Within the transform, e.g. `match` or `patch[1].value`. */
-  readonly field: string;
-  /** What is wrong and what to write instead. */
-  readonly message: string;
-}
-
 export type Compiled =
   | { readonly kind: 'compiled'; readonly transforms: CompiledTransforms }
-  | { readonly kind: 'problems'; readonly problems: readonly [TransformProblem, ...TransformProblem[]] };
+  /** Each says where it is, what is wrong and how to fix it. */
+  | { readonly kind: 'problems'; readonly problems: readonly string[] };
 
 /** @param protectedNamespaces the scenario's namespaces, by their source names */
 export function compileTransforms(
   specs: readonly TransformSpec[],
   protectedNamespaces: readonly string[],
 ): Compiled {
-  const problems: TransformProblem[] = [];
-  const transforms = specs.map((spec) =>
-    compileOne(spec, (field, message) => problems.push({ transform: spec.name, field, message })),
-  );
-  const namespaces = compileNamespaces(specs, protectedNamespaces, problems);
-  const [first, ...others] = problems;
-  return first === undefined
+  const problems: string[] = [];
+  const reportFor: Reporter = (transform) => (field, message) =>
+    problems.push(`spec.replication.transforms[${transform}].${field} ${message}`);
+  const transforms = specs.map((spec) => compileOne(spec, reportFor(spec.name)));
+  const namespaces = compileNamespaces(specs, reportFor);
+  reportCollisions(protectedNamespaces, namespaces, reportFor);
+  return problems.length === 0
     ? { kind: 'compiled', transforms: { transforms, namespaces } }
-    : { kind: 'problems', problems: [first, ...others] };
-}
-
-/** Formats a problem for users: where it is, what is wrong and how to fix it. */
-export function describeTransformProblem({ transform, field, message }: TransformProblem): string {
-  return `spec.replication.transforms[${transform}].${field} ${message}`;
+    : { kind: 'problems', problems };
 }
 
 type ReportProblem = (field: string, message: string) => void;
+type Reporter = (transform: string) => ReportProblem;
 
 function compileOne(spec: TransformSpec, report: ReportProblem): CompiledTransform {
   for (const field of ['images', 'nodeLabels', 'text'] as const)
@@ -82,10 +71,12 @@ function compileOne(spec: TransformSpec, report: ReportProblem): CompiledTransfo
           `${field}[${index}].to`,
           `is the placeholder ${to}: write the value that replaces ${from} in the recovery region`,
         );
+  const match = spec.match === undefined ? undefined : parseExpression(spec.match, false, 'bool');
+  if (match?.kind === 'problem') report('match', match.message);
   const changedLabels = spec.nodeLabels?.filter(({ from, to }) => from !== to) ?? [];
   return {
     name: spec.name,
-    match: spec.match === undefined ? undefined : compileMatch(spec.match, report),
+    match: match?.kind === 'expression' ? match.expression : undefined,
     storageClasses: mappingOf(spec.storageClasses),
     ingressClasses: mappingOf(spec.ingressClasses),
     images: mappingOf(spec.images),
@@ -104,14 +95,6 @@ function compileOne(spec: TransformSpec, report: ReportProblem): CompiledTransfo
 
 const mappingOf = (pairs: TransformSpec['images'] = []): Mapping =>
   new Map(pairs.filter(({ from, to }) => from !== to).map(({ from, to }) => [from, to]));
-
-function compileMatch(text: string, report: ReportProblem): Expression | undefined {
-  const parsed = parseExpression(text, false, 'bool');
-  if (parsed.kind === 'expression') return parsed.expression;
-  const { message, column } = parsed.problem;
-  report('match', `${message}${column === undefined ? '' : ` (at character ${column})`}`);
-  return undefined;
-}
 
 type OperationSpec = NonNullable<TransformSpec['patch']>[number];
 
@@ -143,47 +126,28 @@ function compileOperation(
 /** The fields that no operation may change. The version in apiVersion may change, which is checked per object. */
 const IDENTITY = ['kind', 'metadata', 'metadata.name', 'metadata.namespace', 'metadata.uid'];
 
-function compileNamespaces(
-  specs: readonly TransformSpec[],
-  protectedNamespaces: readonly string[],
-  problems: TransformProblem[],
-): NamespaceMapping {
+function compileNamespaces(specs: readonly TransformSpec[], reportFor: Reporter): NamespaceMapping {
   const to = new Map<string, string>();
   const by = new Map<string, string>();
-  const entries = specs.flatMap(({ name, namespaces = [] }) =>
-    namespaces.map((entry) => ({ transform: name, ...entry })),
-  );
-  for (const { transform, from, to: target } of entries) {
-    const earlier = by.get(from);
-    if (earlier === undefined) {
-      by.set(from, transform);
-      to.set(from, target);
-    } else if (to.get(from) !== target) {
-      const message = `maps ${from} to ${target}, but transform ${earlier} maps it to ${to.get(from)}: remove one of them`;
-      problems.push({ transform, field: 'namespaces', message });
+  for (const { name, namespaces = [] } of specs)
+    for (const { from, to: target } of namespaces) {
+      const [earlier, mapped] = [by.getOrInsert(from, name), to.getOrInsert(from, target)];
+      const message = `maps ${from} to ${target}, but transform ${earlier} maps it to ${mapped}: remove one of them`;
+      if (mapped !== target) reportFor(name)('namespaces', message);
     }
-  }
-  problems.push(...collisions(protectedNamespaces, to, by));
   return { to: new Map([...to].filter(([from, target]) => from !== target)), by };
 }
 
 /** Two protected namespaces with the same target would overwrite each other's objects. */
-function collisions(
-  protectedNamespaces: readonly string[],
-  to: Mapping,
-  by: ReadonlyMap<string, string>,
-): readonly TransformProblem[] {
+function reportCollisions(names: readonly string[], { to, by }: NamespaceMapping, reportFor: Reporter): void {
   const taken = new Map<string, string>();
   // Namespaces that keep their name come first, so that the problem is attributed to the transform.
-  const order = [...new Set(protectedNamespaces)].toSorted((a, b) => Number(by.has(a)) - Number(by.has(b)));
-  return order.flatMap((namespace) => {
+  for (const namespace of [...new Set(names)].toSorted((a, b) => Number(by.has(a)) - Number(by.has(b)))) {
     const target = to.get(namespace) ?? namespace;
-    const other = taken.get(target);
-    taken.set(target, other ?? namespace);
-    const transform = by.get(namespace);
-    if (other === undefined || transform === undefined) return [];
+    const [other, transform] = [taken.getOrInsert(target, namespace), by.get(namespace)];
+    if (other === namespace || transform === undefined) continue;
     const stays = other === target ? 'which is protected too and keeps its name' : `as does ${other}`;
     const message = `maps ${namespace} to ${target}, ${stays}: choose another name, so that each namespace has its own`;
-    return [{ transform, field: 'namespaces', message }];
-  });
+    reportFor(transform)('namespaces', message);
+  }
 }

@@ -15,7 +15,7 @@ const northward = replacing({ west: 'north' });
 
 function outcomeOf(object: KubeObject, ...transforms: readonly TransformSpec[]) {
   const compiled = compileTransforms(transforms, []);
-  if (compiled.kind !== 'compiled') throw new Error(compiled.problems[0].message);
+  if (compiled.kind !== 'compiled') throw new Error(compiled.problems[0]);
   const [outcome] = transformObjects([object], compiled.transforms).outcomes.values();
   return outcome;
 }
@@ -81,6 +81,6 @@ it('is inverted for failback', () => {
 
 it('rejects a placeholder that was not filled in', () => {
   expect(compileTransforms([replacing({ a: 'b', c: 'REPLACE-WITH-ARN' })], [])).toMatchObject({
-    problems: [{ transform: 'text', field: 'text[1].to' }],
+    problems: [expect.stringContaining('spec.replication.transforms[text].text[1].to is the placeholder')],
   });
 });

@@ -2,12 +2,13 @@
  * Finds the execution to resume from: the scenario's last one that restored something but did not finish.
  * The new execution uses the same recovery point and restores only what is missing. Pure.
  */
-import type { DRExecutionSpec, DRExecutionStatus, StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
+import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import { fromRfc3339 } from '../../base/time.ts';
 import { sourceReadAt } from '../../data/points/point-age.ts';
 import { isVerified } from '../../data/points/point-data.ts';
 import { type ExecutionPlan, isMoveOf } from '../../records/journal/plan-kind.ts';
 import { hasSucceeded } from '../../records/journal/rollback.ts';
+import type { Executed } from '../fencing/placement.ts';
 import type { PointFacts } from './choose-point.ts';
 
 export interface Unfinished {
@@ -19,17 +20,12 @@ export interface Unfinished {
   readonly holdsSource?: boolean;
 }
 
-interface Other {
-  readonly spec: Pick<DRExecutionSpec, 'leaveOut'>;
-  readonly status: DRExecutionStatus;
-}
-
 /**
  * @param epoch that of the scenario's placement
  * @returns undefined if there is no earlier execution, or it left nothing to do
  */
 export function unfinishedOf(
-  executions: readonly Other[],
+  executions: readonly Pick<Executed, 'spec' | 'status'>[],
   scenarioUid: string | undefined,
   recoveryRegion: string | undefined,
   epoch = 0,

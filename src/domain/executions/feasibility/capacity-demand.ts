@@ -3,16 +3,9 @@
  * requests. The arithmetic follows the scheduler (KEP-753 for sidecars, KEP-2837 for pod-level requests).
  */
 import { arrayAt, at, type Fields, fieldsAt, numberAt, pick, textAt } from '../../../api/fields.ts';
-import {
-  groupOf,
-  type KubeObject,
-  mainOwnerOf,
-  objectKey,
-  parseRefKey,
-  refKey,
-} from '../../../api/object.ts';
+import { type KubeObject, mainOwnerOf, objectKey, parseRefKey } from '../../../api/object.ts';
 import { type Amounts, amountsAt, maxAmounts, plus, sumOf } from '../../base/quantity.ts';
-import { isCustomResource, kindOf } from '../../objects/kinds.ts';
+import { isCustomResource, kindOf, ownerKey } from '../../objects/kinds.ts';
 import { type Labels, matches, selectorAt } from '../../objects/labels.ts';
 import { HOST_LABEL } from '../../objects/nodes.ts';
 import { podTemplatesOf } from '../../objects/pod-template.ts';
@@ -240,17 +233,12 @@ export function ownerAmong(demands: readonly Demand[]): (pod: KubeObject) => Dem
     demands.filter(matchesByLabels).toSorted((a, b) => labelCount(b) - labelCount(a)),
     ({ namespace }) => namespace,
   );
-  return (pod) =>
-    byKey.get(objectKey(pod)) ??
-    byKey.get(ownerKeyOf(pod)) ??
-    byNamespace
-      .get(pod.metadata.namespace)
-      ?.find(({ labels }) => matches({ matchLabels: labels }, pod.metadata.labels ?? {}));
-}
-
-function ownerKeyOf(pod: KubeObject): string {
-  const { apiVersion = '', kind = '', name = '' } = mainOwnerOf(pod) ?? {};
-  return refKey({ group: groupOf(apiVersion), kind, name, namespace: pod.metadata.namespace ?? '' });
+  return (pod) => {
+    const owner = mainOwnerOf(pod);
+    const isOf = ({ labels }: Demand): boolean => matches({ matchLabels: labels }, pod.metadata.labels ?? {});
+    const known = byKey.get(objectKey(pod)) ?? (owner && byKey.get(ownerKey(pod, owner)));
+    return known ?? byNamespace.get(pod.metadata.namespace)?.find(isOf);
+  };
 }
 
 /** A bare Pod is matched by name only. */

@@ -8,6 +8,7 @@
 
 import { textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
+import { memoize } from '../../base/memoize.ts';
 import { type Amounts, amountsAt, formatAmount, formatAmounts, plus, times } from '../../base/quantity.ts';
 import {
   isSchedulableNode,
@@ -59,10 +60,11 @@ export interface NodeCapacity extends NodeTraits {
 export function capacityFindings(demands: readonly Demand[], nodes: Nodes): readonly Finding[] {
   const wanted = demands.filter(({ pods }) => pods === 'each-node' || pods > 0);
   if (wanted.length === 0) return [];
-  const choices = choicesOf(wanted, nodes);
-  const largestFirst = placeAll(bySize(choices, nodes), nodes);
+  const choices = bySize(choicesOf(wanted, nodes), nodes);
+  const largestFirst = placeAll(choices, nodes);
   if (largestFirst.size === 0) return [];
-  const fewestNodesFirst = placeAll(byEligibleNodes(bySize(choices, nodes)), nodes);
+  const byEligibleNodes = inOrder(choices, ({ allowed }) => allowed.length);
+  const fewestNodesFirst = placeAll(byEligibleNodes, nodes);
   const findings = fewestNodesFirst.size < largestFirst.size ? fewestNodesFirst : largestFirst;
   return wanted.flatMap((demand) => findings.get(demand) ?? []);
 }
@@ -138,23 +140,15 @@ function bySize(choices: readonly Choice[], nodes: Nodes): readonly Choice[] {
   return inOrder(choices, ({ demand }) => -share(demand));
 }
 
-/** Sorts by the number of eligible nodes, fewest first. */
-const byEligibleNodes = (choices: readonly Choice[]): readonly Choice[] =>
-  inOrder(choices, ({ allowed }) => allowed.length);
-
 /**
  * Puts DaemonSets first, because other pods only get what they leave, as is mostly true with the scheduler. CronJobs
  * come last. `sortKey` orders the workloads within each group.
  */
 function inOrder(choices: readonly Choice[], sortKey: (choice: Choice) => number): readonly Choice[] {
-  const rank = ({ pods, isOccasional }: Demand): number => {
-    if (pods === 'each-node') return 0;
-    return isOccasional ? 2 : 1;
-  };
-  return choices
-    .map((choice) => ({ choice, rank: rank(choice.demand), between: sortKey(choice) }))
-    .toSorted((a, b) => a.rank - b.rank || a.between - b.between)
-    .map(({ choice }) => choice);
+  const rank = ({ demand }: Choice): number =>
+    demand.pods === 'each-node' ? -1 : Number(demand.isOccasional);
+  const keyOf = memoize(sortKey);
+  return choices.toSorted((a, b) => rank(a) - rank(b) || keyOf(a) - keyOf(b));
 }
 
 /**

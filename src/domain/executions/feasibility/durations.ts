@@ -7,7 +7,7 @@
 import { parseRefKey, refKey } from '../../../api/object.ts';
 import type { DRExecutionStatus, StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import { elapsed, fromRfc3339, type Millis } from '../../base/time.ts';
-import { isRestore } from '../../records/journal/plan-kind.ts';
+import { isRestore, kindOf } from '../../records/journal/plan-kind.ts';
 import { subjectOf } from '../../records/journal/step-kinds.ts';
 import { type DrTest, sourceNamespaceOf } from '../../records/scenario/test-namespace.ts';
 
@@ -43,18 +43,24 @@ export function measuredDurations(
   const prepare: Millis[] = [];
   const units = new Map<string, { apply: Millis[]; ready: Millis[] }>();
   const dns = new Map<string, Millis[]>();
-  for (const { step, drill: drTest, isPlanned } of stepsNewestFirst(executions, recoveryRegion)) {
-    const took = phasesOf(step);
-    if (took === undefined) continue;
-    const subject = drTest === undefined ? subjectOf(step) : unitOf(drTest, subjectOf(step));
-    // A DR test's Prepare step also checks isolation, and a planned move's reads volumes. A failover does neither.
-    if (step.kind === 'Prepare' && (drTest !== undefined || isPlanned)) continue;
-    if (step.kind === 'Prepare') addSample(prepare, took.whole);
-    else if (step.kind === 'DNS') addSample(dns.getOrInsert(subject, []), took.whole);
-    else if (step.kind === 'Restore') {
-      const unit = units.getOrInsert(subject, { apply: [], ready: [] });
-      addSample(unit.apply, took.apply);
-      addSample(unit.ready, took.ready);
+  const add = (samples: Millis[], sample: Millis): void => {
+    if (samples.length < MAX_DURATION_SAMPLES) samples.push(sample);
+  };
+  const newestFirst = executions.toSorted((a, b) => (b.startedAt ?? '').localeCompare(a.startedAt ?? ''));
+  for (const { plan, steps = [] } of newestFirst) {
+    if (plan?.recoveryRegion !== recoveryRegion || isRestore(plan)) continue;
+    for (const step of steps) {
+      const took = step.phase === 'Succeeded' ? phasesOf(step) : undefined;
+      if (took === undefined) continue;
+      const subject = plan.drill === undefined ? subjectOf(step) : unitOf(plan.drill, subjectOf(step));
+      // A DR test's Prepare step also checks isolation, and a planned move's reads volumes. A failover does neither.
+      if (step.kind === 'Prepare' && kindOf(plan) === 'Failover') add(prepare, took.whole);
+      else if (step.kind === 'DNS') add(dns.getOrInsert(subject, []), took.whole);
+      else if (step.kind === 'Restore') {
+        const unit = units.getOrInsert(subject, { apply: [], ready: [] });
+        add(unit.apply, took.apply);
+        add(unit.ready, took.ready);
+      }
     }
   }
   return { prepare, units, dns };
@@ -78,23 +84,6 @@ export function withBorrowed(own: Durations, other: Durations): Durations {
 
 const newest = (samples: Samples): Samples => samples.slice(0, 1);
 
-interface Measured {
-  readonly step: StepStatus;
-  /** Set if the step belongs to a DR test. */
-  readonly drill: DrTest | undefined;
-  readonly isPlanned: boolean;
-}
-
-function stepsNewestFirst(executions: readonly DRExecutionStatus[], region: string): readonly Measured[] {
-  return executions
-    .filter(({ plan }) => plan?.recoveryRegion === region && !isRestore(plan))
-    .toSorted((a, b) => (b.startedAt ?? '').localeCompare(a.startedAt ?? ''))
-    .flatMap(({ steps = [], plan }) =>
-      steps.map((step) => ({ step, drill: plan?.drill, isPlanned: plan?.move?.planned === true })),
-    )
-    .filter(({ step }) => step.phase === 'Succeeded');
-}
-
 /** Maps a DR test's unit ID to the ID that a failover would use, unless transforms rename its namespace. */
 function unitOf(drTest: DrTest, unit: string): string {
   const ref = parseRefKey(unit);
@@ -102,11 +91,7 @@ function unitOf(drTest: DrTest, unit: string): string {
   return ref === undefined || namespace === undefined ? unit : refKey({ ...ref, namespace });
 }
 
-interface Phases {
-  readonly apply: Millis;
-  readonly ready: Millis;
-  readonly whole: Millis;
-}
+type Phases = Readonly<Record<'apply' | 'ready' | 'whole', Millis>>;
 
 /** A step that was ready as soon as it was applied has no `appliedAt`, so all of its time counts as applying. */
 function phasesOf({ startedAt, appliedAt, manualSince, finishedAt }: StepStatus): Phases | undefined {
@@ -117,8 +102,4 @@ function phasesOf({ startedAt, appliedAt, manualSince, finishedAt }: StepStatus)
   if (applied < started || finished < applied) return undefined;
   const whole = elapsed(started, finished);
   return { apply: elapsed(started, applied), ready: elapsed(applied, finished), whole };
-}
-
-function addSample(samples: Millis[], sample: Millis): void {
-  if (samples.length < MAX_DURATION_SAMPLES) samples.push(sample);
 }

@@ -15,7 +15,14 @@ import { parseRefKey } from '../../../api/object.ts';
 import type { VolumeStatus } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import { sumOf } from '../../base/quantity.ts';
 import { type Millis, millis, nearestRank, seconds } from '../../base/time.ts';
-import { longestChain, needsOf, stronglyConnectedComponents } from '../../graph/ordering/topology.ts';
+import type { GraphForecast } from '../../graph/diff/plan-diff.ts';
+import {
+  type Edge,
+  longestChain,
+  needsOf,
+  stronglyConnectedComponents,
+} from '../../graph/ordering/topology.ts';
+import type { Unit } from '../../graph/types.ts';
 import { isCustom, kindOfRef } from '../../objects/kinds.ts';
 import { MAX_CONCURRENT_UNITS } from '../concurrency.ts';
 import type { Durations, Samples } from './durations.ts';
@@ -59,9 +66,8 @@ export function commonBasis(parts: readonly Basis[]): Basis {
 }
 
 export interface ForecastInput {
-  readonly units: readonly { readonly id: string; readonly objects: readonly string[] }[];
-  /** `from` waits for `to`. */
-  readonly edges: readonly { readonly from: string; readonly to: string }[];
+  readonly units: readonly Unit[];
+  readonly edges: readonly Edge[];
   /** The DNS records that are switched at the end. */
   readonly hostnames: readonly string[];
   readonly durations: Durations;
@@ -101,6 +107,14 @@ export function forecast(input: ForecastInput): Forecast {
   const p50 = estimate(input, 0.5);
   const p95 = estimate(input, 0.95);
   return { p50, p95, basis: commonBasis([...p50.path, ...p95.path].map(({ basis }) => basis)) };
+}
+
+/** Predicts recovery times for a plan diff, so that the CLI and the console show the same figures. */
+export function forecastFor(hostnames: readonly string[], durations: Durations): GraphForecast {
+  return (units, edges) => {
+    const { p50, p95, basis } = forecast({ units, edges, hostnames, durations });
+    return { p50: p50.total, p95: p95.total, basis };
+  };
 }
 
 function estimate(input: ForecastInput, quantile: Quantile): Estimate {

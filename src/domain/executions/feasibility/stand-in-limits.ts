@@ -4,6 +4,7 @@
  */
 import { arrayAt, at, fieldsAt, textAt, textsAt } from '../../../api/fields.ts';
 import { groupOf, type KubeObject } from '../../../api/object.ts';
+import { isFromAntipodeChart } from '../../data/platform/regional.ts';
 import { covers } from '../../graph/infer/admission.ts';
 import { matches, selectorAt } from '../../objects/labels.ts';
 
@@ -27,10 +28,6 @@ export interface Creation {
   readonly resource: string;
 }
 
-/** The chart's policies treat all application namespaces alike. */
-const isOwn = ({ metadata }: KubeObject): boolean =>
-  /^antipode-\d/.test(metadata.labels?.['helm.sh/chart'] ?? '');
-
 export const admissionChecks = (configs: readonly KubeObject[]): readonly AdmissionCheck[] =>
   configs.flatMap((config) => {
     const { spec, metadata } = config;
@@ -42,7 +39,8 @@ export const admissionChecks = (configs: readonly KubeObject[]): readonly Admiss
         const name = textAt(webhook, 'name') ?? '';
         return { name, description: `the webhook ${name}`, scopes: [webhook], mayReadName: true };
       });
-    if (isOwn(policy) || !textsAt(spec, 'validationActions').includes('Deny')) return [];
+    // The chart's policies treat all application namespaces alike.
+    if (isFromAntipodeChart(policy) || !textsAt(spec, 'validationActions').includes('Deny')) return [];
     // Without a namespace of its own, a parameter is looked up in the namespace of the request.
     const hasLocalParameters = at(spec, 'paramRef') !== undefined && !textAt(spec, 'paramRef', 'namespace');
     return {

@@ -63,19 +63,8 @@ export interface FencingRun extends Omit<FencingFacts, 'placement'> {
   readonly risk?: FencingState | undefined;
 }
 
-type Situation =
-  /** The placement may be outdated in these four, so enforcing it could stop the region that serves users. */
-  | { readonly kind: 'FencedByUnknownMove'; readonly region: string }
-  | { readonly kind: 'MoveUnconfirmed'; readonly placement: Placement }
-  | { readonly kind: 'FailoverUnfinished' | 'InheritancePending' }
-  /** The scenario is being deleted, and no fence would tell the next one of its unfinished failover. */
-  | { readonly kind: 'FailoverUnrecorded'; readonly fence: Placement }
-  | { readonly kind: 'StandbyObsolete'; readonly regions: readonly string[]; readonly epoch: number }
-  | { readonly kind: 'StandbyDue'; readonly point: string }
-  | { readonly kind: 'NeverMoved' }
-  | { readonly kind: 'Placed'; readonly placement: Placement };
-
 export type FencingAction =
+  /** The scenario is being deleted, and no fence would tell the next one of its unfinished failover. */
   | { readonly kind: 'LeaveOpenFence'; readonly fence: Placement }
   | { readonly kind: 'LiftStandby'; readonly regions: readonly string[]; readonly epoch: number }
   | { readonly kind: 'PlanStandby'; readonly point: string }
@@ -94,69 +83,55 @@ const report = (state: FencingState | undefined): Report => ({ kind: 'Report', s
 const isDue = ({ done }: FencingRun, kind: FencingAction['kind']): boolean => !done.includes(kind);
 
 export function nextAction(run: FencingRun): FencingAction | Report {
-  const situation = situationOf(run);
-  switch (situation.kind) {
-    case 'FencedByUnknownMove': {
-      const { epoch, execution } = run.request.targetPlacement ?? {};
-      const why =
-        run.observations.get(situation.region)?.fence?.epoch === epoch
-          ? `${situation.region} was fenced by DRExecution ${execution}, which did not complete. Another failover continues it`
-          : `${situation.region} was fenced by an execution whose result is unknown to this operator`;
-      return report(undecided(run.request.scenario, why));
-    }
-    case 'MoveUnconfirmed':
-      return report(unconfirmedState(run.request.scenario, situation.placement, run.request.targetPlacement));
-    case 'FailoverUnfinished':
-    case 'InheritancePending':
-    case 'NeverMoved':
-      return report(undefined);
-    case 'FailoverUnrecorded':
-      return { ...situation, kind: 'LeaveOpenFence' };
-    case 'StandbyObsolete':
-      return { ...situation, kind: 'LiftStandby' };
-    case 'StandbyDue':
-      return { ...situation, kind: 'PlanStandby' };
-    case 'Placed':
-      return run.enforcement === undefined
-        ? towardsFenced(run, situation.placement)
-        : afterFencing(run, situation.placement, run.enforcement);
-  }
-}
-
-function situationOf(run: FencingRun): Situation {
   const { placement, observations } = run;
-  const { spec, targetPlacement, attemptToLeave: attempt, point } = run.request;
+  const { scenario, spec, targetPlacement, attemptToLeave: attempt, point } = run.request;
   const epoch = placement?.epoch ?? 0;
   const isLater = (other: Placement | undefined): boolean => (other?.epoch ?? 0) > epoch;
   const areReachable = (...regions: string[]): boolean => regions.every((one) => observations.has(one));
   const fences = [...observations.values()].flatMap(({ fence }) => fence ?? []);
   const active = placement?.active.region ?? spec.source.region;
   const inActive = observations.get(active);
+
+  // The placement may be outdated in these four cases, so enforcing it could stop the region that serves users.
   if (isLater(inActive?.fence) && isObservedFenced(inActive, active))
-    return { kind: 'FencedByUnknownMove', region: active };
-  if (run.hasUnfinishedFailover) return { kind: 'FailoverUnfinished' };
-  if (placement?.unconfirmed === true) return { kind: 'MoveUnconfirmed', placement };
-  if (run.hasOtherFences && fences.length === 0 && active === spec.source.region)
-    return { kind: 'InheritancePending' };
+    return report(fencedByUnknownMove(run, active));
+  if (run.hasUnfinishedFailover) return report(undefined);
+  if (placement?.unconfirmed === true) return report(unconfirmedState(scenario, placement, targetPlacement));
+  if (run.hasOtherFences && fences.length === 0 && active === spec.source.region) return report(undefined);
+
   // Lifting ends the run. Enforcing changes the placement, and must not be interrupted because of that.
-  if (run.done.includes('LiftStandby')) return { kind: 'NeverMoved' };
-  if (run.done.includes('ListMembers') && placement !== undefined) return { kind: 'Placed', placement };
+  if (run.done.includes('LiftStandby')) return report(undefined);
+  if (run.done.includes('ListMembers') && placement !== undefined) return enforce(run, placement);
   if (isDue(run, 'LeaveOpenFence') && attempt !== undefined && attempt.fromStore !== true) {
     const inTarget = observations.get(attempt.active.region);
     if (inTarget !== undefined && (inTarget.fence ?? inTarget.denied) === undefined)
-      return { kind: 'FailoverUnrecorded', fence: { ...asPlacement(attempt), state: 'Moving' } };
+      return { kind: 'LeaveOpenFence', fence: { ...asPlacement(attempt), state: 'Moving' } };
   }
   if (placement?.standby === true && spec.gitOps?.fenceStandby !== true && placement.earlier === undefined) {
     const regions = [placement.left?.region ?? active, active];
-    if (areReachable(...regions) && !fences.some(isLater)) return { kind: 'StandbyObsolete', regions, epoch };
+    if (areReachable(...regions) && !fences.some(isLater)) return { kind: 'LiftStandby', regions, epoch };
   }
   // A recovery point and both regions' fences show that the application runs in the source.
   const runsInSource =
     areReachable(spec.source.region, spec.recovery.region) && ![targetPlacement, ...fences].some(isLater);
   if (isDue(run, 'PlanStandby') && needsStandbyFence(spec, placement) && point !== undefined && runsInSource)
-    return { kind: 'StandbyDue', point };
-  return placement === undefined ? { kind: 'NeverMoved' } : { kind: 'Placed', placement };
+    return { kind: 'PlanStandby', point };
+  return placement === undefined ? report(undefined) : enforce(run, placement);
 }
+
+function fencedByUnknownMove({ request, observations }: FencingRun, region: string): FencingState {
+  const { epoch, execution } = request.targetPlacement ?? {};
+  const why =
+    observations.get(region)?.fence?.epoch === epoch
+      ? `${region} was fenced by DRExecution ${execution}, which did not complete. Another failover continues it`
+      : `${region} was fenced by an execution whose result is unknown to this operator`;
+  return undecided(request.scenario, why);
+}
+
+const enforce = (run: FencingRun, placement: Placement): FencingAction | Report =>
+  run.enforcement === undefined
+    ? towardsFenced(run, placement)
+    : afterFencing(run, placement, run.enforcement);
 
 function towardsFenced(run: FencingRun, placement: Placement): FencingAction {
   const { left, earlier = [] } = placement;

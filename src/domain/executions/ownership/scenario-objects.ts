@@ -3,13 +3,13 @@
  * `resources.include` selects. Other objects of a recovery point are dependencies, which it shares with others. Pure.
  */
 import { arrayAt, textAt } from '../../../api/fields.ts';
-import { type KubeObject, type ObjectRef, parseRefKey, refOf } from '../../../api/object.ts';
+import { type KubeObject, type ObjectRef, parseRefKey } from '../../../api/object.ts';
 import { aggregationSelectors } from '../../graph/infer/access.ts';
 import { isInfrastructureKind } from '../../graph/selection/cluster-components.ts';
 import { isSystemPermission } from '../../graph/selection/cluster-supplied.ts';
 import { patternMatcher } from '../../graph/selection/exclusion.ts';
 import { granteesOf } from '../../objects/inventory.ts';
-import { isCustom, kindOfRef } from '../../objects/kinds.ts';
+import { isCustom, kindOf, kindOfRef } from '../../objects/kinds.ts';
 import { matches } from '../../objects/labels.ts';
 import type { PointObject } from '../../objects/point-format/point.ts';
 
@@ -112,7 +112,7 @@ const bindsAllAccounts = (binding: KubeObject): boolean =>
     /^system:(serviceaccounts|authenticated)$/.test(textAt(one, 'name') ?? ''),
   );
 
-export const isClusterRole = (object: KubeObject): boolean => kindOfRef(refOf(object)) === CLUSTER_ROLE;
+export const isClusterRole = (object: KubeObject): boolean => kindOf(object) === CLUSTER_ROLE;
 
 /** The bindings that grant a ClusterRole, directly or through the roles that aggregate it. */
 function bindingsOf(role: KubeObject, access: readonly KubeObject[]): readonly KubeObject[] {

@@ -11,8 +11,7 @@ import { isCopied } from '../../data/volumes/storage.ts';
 import { isExcluded, nameOfData } from '../../data/volumes/uncopied-data.ts';
 import { pvcNameFromKey } from '../../data/volumes/unprotected.ts';
 import type { PointManifest } from '../../objects/point-format/point.ts';
-import { isMoved, type SpecAndStatus, specOf } from '../../records/scenario/facts.ts';
-import { oriented } from '../../records/scenario/reverse-replication.ts';
+import { isMoved, orientedSpecOf, type SpecAndStatus } from '../../records/scenario/facts.ts';
 import type { Copies } from './loss.ts';
 
 /**
@@ -50,7 +49,7 @@ export function copiesIn(point: PointStatus | undefined, scenario: SpecAndStatus
   // The status describes the PVCs of the last capture. For an earlier point it has only counts.
   const volumes = point.name === status.recoveryPoint?.name ? status.volumes : undefined;
   const copied = volumes?.filter(isCopied) ?? [];
-  const { atRisk } = summarizePvcData({ volumes }, oriented(specOf(scenario), status.placement));
+  const { atRisk } = summarizePvcData({ volumes }, orientedSpecOf(scenario));
   const damaged = new Set([
     ...(damagedClaims ?? []),
     ...copied

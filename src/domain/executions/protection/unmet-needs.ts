@@ -3,14 +3,14 @@
  * omitting an object is reported unless it is listed here as harmless. Pure.
  */
 import { fieldsAt, numberAt } from '../../../api/fields.ts';
-import { groupOf, type KubeObject, mainOwnerOf, type ObjectRef, refKey } from '../../../api/object.ts';
+import { type KubeObject, mainOwnerOf, type ObjectRef, refKey } from '../../../api/object.ts';
 import { COPY_LABEL } from '../../../api/ownership.ts';
 import { producerOf } from '../../graph/infer/operators.ts';
 import { isSuppliedByCluster } from '../../graph/selection/cluster-supplied.ts';
 import type { LeftOut, LeftOutReason } from '../../graph/types.ts';
 import { needsOf } from '../../graph/workload-needs.ts';
 import { cachedInventory } from '../../objects/inventory.ts';
-import { type KindLookup, kindOf } from '../../objects/kinds.ts';
+import { type KindLookup, kindOf, ownerKey } from '../../objects/kinds.ts';
 import { keepsPodsRunning, WORKLOAD_KINDS } from '../../objects/pod-template.ts';
 import type { PointObject } from '../../objects/point-format/point.ts';
 import { hasTerminated } from '../../objects/status.ts';
@@ -116,8 +116,7 @@ const isLivePod = (object: KubeObject): boolean =>
 /** Nearest first. The depth is limited because owners can form a cycle. */
 function controllersOf(object: KubeObject | undefined, listed: Captured['listed'], depth = 4): string[] {
   const owner = object && mainOwnerOf(object);
-  if (owner === undefined || depth === 0) return [];
-  const { apiVersion, kind, name } = owner;
-  const key = refKey({ group: groupOf(apiVersion), kind, name, namespace: object?.metadata.namespace ?? '' });
+  if (object === undefined || owner === undefined || depth === 0) return [];
+  const key = ownerKey(object, owner);
   return [key, ...controllersOf(listed.get(key)?.object, listed, depth - 1)];
 }

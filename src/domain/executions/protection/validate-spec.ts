@@ -9,11 +9,11 @@ import { firstLines, listed } from '../../base/first-few.ts';
 import { parseDuration } from '../../base/time.ts';
 import { profileProblems } from '../../data/databases/profiles.ts';
 import { replicatorProblems } from '../../data/replicators/validate.ts';
-import { compileTransforms, describeTransformProblem } from '../../data/transforms/compile.ts';
+import { compileTransforms } from '../../data/transforms/compile.ts';
 import { traitsOf } from '../../data/volumes/methods.ts';
 import { isOutsidePvcs } from '../../data/volumes/uncopied-data.ts';
-import { describeProblem } from '../../graph/user-rules/compile.ts';
-import { ruleProblems } from '../../graph/user-rules/compiled.ts';
+import { cycleIn, cyclesAmong, needsOf } from '../../graph/ordering/topology.ts';
+import { ruleProblems } from '../../graph/user-rules/compile.ts';
 import { timeZoneProblem } from './exclusion-windows.ts';
 
 interface RegionIdentity {
@@ -86,7 +86,7 @@ export function specRejections(spec: DRScenarioSpec): readonly Rejection[] {
     checkRetired(spec),
     checkSchedule(spec),
     checkEdges(spec),
-    rejectAll('InvalidRule', ruleProblems(spec.dependencies).map(describeProblem)),
+    rejectAll('InvalidRule', ruleProblems(spec.dependencies)),
     checkTransforms(spec),
     rejectAll('InvalidSpec', hookProblems(spec)),
     rejectAll('InvalidSpec', profileProblems(spec.replication)),
@@ -210,8 +210,7 @@ function checkEdges(spec: DRScenarioSpec): Result {
 
 function checkTransforms({ replication, resources }: DRScenarioSpec): Result {
   const compiled = compileTransforms(replication.transforms, resources.namespaces);
-  if (compiled.kind === 'compiled') return undefined;
-  return rejectAll('InvalidSpec', compiled.problems.map(describeTransformProblem));
+  return compiled.kind === 'compiled' ? undefined : rejectAll('InvalidSpec', compiled.problems);
 }
 
 /** Reports the problems together, so that a spec can be corrected in one attempt. */
@@ -220,29 +219,11 @@ function rejectAll(reason: DRScenarioReason, problems: readonly string[]): Resul
   return rejected(reason, firstLines(problems, MAX_LISTED_PROBLEMS).join('; '));
 }
 
-/**
- * Returns the first cycle among before/after pairs, as a path that ends where it starts. It is
- * a depth-first search with three colours (Cormen et al., Introduction to Algorithms, 22.3),
- * iterative so that a long chain cannot exhaust the stack.
- */
+/** Returns a cycle among before/after pairs, as a path that ends where it starts. */
 export function explicitCycle(edges: DRScenarioSpec['dependencies']['edges']): readonly string[] | undefined {
-  const next = Map.groupBy(edges, ({ before }) => before);
-  const finished = new Set<string>();
-  for (const start of next.keys()) {
-    const path: string[] = [];
-    const pending: { readonly node: string; readonly depth: number }[] = [{ node: start, depth: 0 }];
-    for (let item = pending.pop(); item !== undefined; item = pending.pop()) {
-      for (const left of path.splice(item.depth)) finished.add(left);
-      if (finished.has(item.node)) continue;
-      const cycleStart = path.indexOf(item.node);
-      if (cycleStart >= 0) return [...path.slice(cycleStart), item.node];
-      path.push(item.node);
-      const depth = path.length;
-      pending.push(...(next.get(item.node) ?? []).map(({ after }) => ({ node: after, depth })));
-    }
-    for (const left of path) finished.add(left);
-  }
-  return undefined;
+  const next = needsOf(edges.map(({ before, after }) => ({ from: before, to: after })));
+  const [cycle] = cyclesAmong([...next.keys()], next);
+  return cycle && cycleIn(cycle, next);
 }
 
 /** As the API server checks labels: an optional prefix, then a name; a value may be empty. */

@@ -11,16 +11,14 @@ export interface StepSpan {
   readonly to: Instant;
 }
 
-interface Dated {
-  readonly startedAt?: string | undefined;
-  readonly finishedAt?: string | undefined;
-}
-
 /**
  * The time interval during which a step ran.
  * Returns undefined if the step has not started or not finished.
  */
-export function spanOf({ startedAt, finishedAt }: Dated): StepSpan | undefined {
+export function spanOf({
+  startedAt,
+  finishedAt,
+}: Pick<StepStatus, 'startedAt' | 'finishedAt'>): StepSpan | undefined {
   const [from, to] = [fromRfc3339(startedAt), fromRfc3339(finishedAt)];
   return from === undefined || to === undefined ? undefined : { from, to };
 }
@@ -42,7 +40,11 @@ interface Timed extends StepSpan {
  * earlier execution completed, count as taking no time.
  */
 export function criticalPath(steps: readonly StepStatus[]): readonly CriticalStep[] {
-  const times = new Map(steps.flatMap(timed));
+  const times = new Map<string, Timed>();
+  for (const step of steps) {
+    const span = spanOf(step);
+    if (span !== undefined) times.set(step.id, { step, ...span });
+  }
   const path: CriticalStep[] = [];
   const ends = [...times.values()].filter(({ step }) => GOALS.has(step.kind));
   for (let at = lastOf(ends); at !== undefined;) {
@@ -53,11 +55,6 @@ export function criticalPath(steps: readonly StepStatus[]): readonly CriticalSte
     at = lastOf(STEP_KINDS[step.kind].needs(step, steps).flatMap(({ id }) => times.get(id) ?? []));
   }
   return path;
-}
-
-function timed(step: StepStatus): readonly (readonly [string, Timed])[] {
-  const span = spanOf(step);
-  return span === undefined ? [] : [[step.id, { step, ...span }]];
 }
 
 const lastOf = (all: readonly Timed[]): Timed | undefined => all.toSorted((a, b) => b.to - a.to)[0];

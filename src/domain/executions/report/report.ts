@@ -13,16 +13,10 @@ import { baselineWarnings } from '../../data/readiness-baseline/baseline.ts';
 import { type PvcDataState, pvcStates } from '../../data/volumes/pvc-data-state.ts';
 import type { PointManifest } from '../../objects/point-format/point.ts';
 import { passedFenceWarning } from '../../records/journal/passed-fences.ts';
-import {
-  type ExecutionPlan,
-  hasTrait,
-  isMove,
-  kindOf,
-  type PlanKind,
-} from '../../records/journal/plan-kind.ts';
+import { type ExecutionPlan, hasTrait, isMove, kindOf } from '../../records/journal/plan-kind.ts';
 import { describeWrites, rolledBackWrites } from '../../records/journal/rollback-writes.ts';
 import { describeServing, servingOf, verifyStepOf } from '../../records/journal/serving.ts';
-import { type StepKind, subjectOf } from '../../records/journal/step-kinds.ts';
+import { subjectOf } from '../../records/journal/step-kinds.ts';
 import type { RegionFacts } from '../health/region-facts.ts';
 import { describeLoss, lossOf, NOTHING, totalOf, UNKNOWN } from '../protection/loss.ts';
 import { criticalPath, describePath } from './critical-path.ts';
@@ -51,7 +45,6 @@ export function reportOf(facts: ReportFacts): ExecutionReport {
   const manifest = kind === 'Restore' ? withRestoredPvcs(facts.manifest, verifications) : facts.manifest;
   const serving = isMove(plan) && isKnownToRunPods(plan, steps) ? servingOf(steps) : undefined;
   const begunAt = fromRfc3339(plan.verdictAt) ?? startedAt;
-  const measures = MEASURES[kind];
   const writes = writesOf(facts);
   const point = { capturedAt: plan.pointCapturedAt, confirmedAt: plan.pointConfirmedAt };
   const isFinal = hasFinalCapture(steps);
@@ -74,8 +67,13 @@ export function reportOf(facts: ReportFacts): ExecutionReport {
       [...databasesIn(manifest.volumes ?? []).values()].some(({ health }) => health?.role === 'replica'));
   const isKnown = isDated && isListed && !isPassed && !isUnchecked && facts.mayLackWrites !== true;
   const losses = [lossOf(copies, writes), ofReplicators, ...(isKnown ? [] : [UNKNOWN])];
-  const took = measures.took(facts, begunAt);
-  const path = describePath(criticalPath(steps.filter((step) => !measures.untimed?.includes(step.kind))));
+  // The application serves while a planned move compares its volumes, which can take hours.
+  const preparedAt = lastOutcome(steps.filter((step) => kind === 'PlannedMove' && step.kind === 'Prepare'));
+  const took =
+    kind === 'Test' ? untilReady(facts) : span(preparedAt ?? begunAt, lastOutcome(steps) ?? facts.now);
+  // A failover would not spend time on the isolation of a DR test.
+  const timed = steps.filter((step) => kind !== 'Test' || !['Prepare', 'Clone'].includes(step.kind));
+  const path = describePath(criticalPath(timed));
   return {
     ...(serving === undefined || serving.evidence === 'Refuted'
       ? {}
@@ -106,26 +104,6 @@ export function reportOf(facts: ReportFacts): ExecutionReport {
     ...(network.length === 0 ? {} : { network: [...network] }),
   };
 }
-
-interface Measures {
-  readonly took: (facts: ReportFacts, begunAt: Instant) => Millis;
-  /** The kinds of step that the critical path leaves out. */
-  readonly untimed?: readonly StepKind[];
-}
-
-const untilEnd: Measures['took'] = ({ steps, now }, from) => span(from, lastOutcome(steps) ?? now);
-
-const MEASURES: Readonly<Record<PlanKind, Measures>> = {
-  Failover: { took: untilEnd },
-  PlannedMove: {
-    // The application serves while a planned move compares its volumes, which can take hours.
-    took: (facts, begunAt) =>
-      untilEnd(facts, lastOutcome(facts.steps.filter(({ kind }) => kind === 'Prepare')) ?? begunAt),
-  },
-  Restore: { took: untilEnd },
-  // A failover would not spend time on the isolation of a DR test.
-  Test: { took: untilReady, untimed: ['Prepare', 'Clone'] },
-};
 
 /** Keeps only the restored PVCs. A Restore leaves the others unchanged. */
 const withRestoredPvcs = (
@@ -218,16 +196,12 @@ function warningsOf({ plan, manifest, source, steps }: ReportFacts): string[] {
     );
   if (!isMove(plan)) return unverified;
   const warnings = [...fenceWarnings(plan, steps, source), ...unverified];
-  if (manifest === undefined) {
-    const message = `Recovery point ${plan.recoveryPoint} could not be read again, so the objects and volumes omitted from it are not listed here.`;
-    return [...warnings, message];
-  }
-  warnings.push(...baselineWarnings(manifest));
-  const pointWarnings = manifest.warnings ?? [];
-  warnings.push(...pointWarnings.slice(0, MAX_LISTED));
-  if (pointWarnings.length > MAX_LISTED)
-    warnings.push(`The recovery point has ${pointWarnings.length - MAX_LISTED} more warnings.`);
-  return warnings;
+  const unread = `Recovery point ${recoveryPoint} could not be read again, so the objects and volumes omitted from it are not listed here.`;
+  if (manifest === undefined) return [...warnings, unread];
+  const { warnings: ofPoint = [] } = manifest;
+  const more = ofPoint.length - MAX_LISTED;
+  warnings.push(...baselineWarnings(manifest), ...ofPoint.slice(0, MAX_LISTED));
+  return more > 0 ? [...warnings, `The recovery point has ${more} more warnings.`] : warnings;
 }
 
 /** The cluster recreates the objects that were omitted for other reasons. */

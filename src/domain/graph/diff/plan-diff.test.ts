@@ -2,9 +2,9 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { shopRecord } from '../../../../test/support/graph/render/shop.ts';
 import { millis } from '../../base/time.ts';
-import { type ComparedGraph, EMPTY_GRAPH, type Forecast, isEmptyDiff, planDiff } from './plan-diff.ts';
+import { type ComparedGraph, EMPTY_GRAPH, type GraphForecast, isEmptyDiff, planDiff } from './plan-diff.ts';
 
-const unknown: Forecast = () => undefined;
+const unknown: GraphForecast = () => undefined;
 const forecasts = { before: unknown, after: unknown };
 
 /** Generates graphs from a small set of names, so that any two overlap. */
@@ -106,7 +106,7 @@ describe('the diff of two graphs', () => {
   it('lists the units that start later, and passes each graph to its own forecast', () => {
     const edge = { from: 'Deployment.apps/shop/cart', to: 'Deployment.apps/shop/web', because: [] };
     const after = { ...shopRecord, edges: [...shopRecord.edges, edge] };
-    const byEdges: Forecast = (_, edges) => ({
+    const byEdges: GraphForecast = (_, edges) => ({
       p50: millis(edges.length),
       p95: millis(2 * edges.length),
       basis: 'prior',

@@ -15,7 +15,7 @@ export type ComparedGraph = Pick<
 >;
 
 /** Predicts the recovery time for a graph. Returns undefined if no prediction is possible. */
-export type Forecast = (
+export type GraphForecast = (
   units: ComparedGraph['units'],
   edges: ComparedGraph['edges'],
 ) => Prediction | undefined;
@@ -69,7 +69,11 @@ export interface Change<Value = number> {
  * @param before the current graph, or {@link EMPTY_GRAPH} if there is none
  * @param forecasts one per graph, because the DNS records to switch and the recovery region may differ too
  */
-export function planDiff(before: ComparedGraph, after: ComparedGraph, forecasts: Change<Forecast>): PlanDiff {
+export function planDiff(
+  before: ComparedGraph,
+  after: ComparedGraph,
+  forecasts: Change<GraphForecast>,
+): PlanDiff {
   const bytesOf = ({ objects }: ComparedGraph) => objects.reduce((sum, { bytes }) => sum + bytes, 0);
   return {
     added: addedObjects(before, after),

@@ -7,6 +7,7 @@
 import { arrayAt, numberAt, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
+import { compareText } from '../../base/sorting.ts';
 
 export type RecordType = 'A' | 'AAAA' | 'CNAME';
 
@@ -87,9 +88,8 @@ export function desiredOf(record: DnsRecord, addresses: readonly string[]): Desi
     }
     targets.set(target.value, target);
   }
-  const sorted = [...targets.values()].toSorted((a, b) => (a.value < b.value ? -1 : 1));
-  const names = sorted.filter((target) => target.type === 'CNAME');
-  if (names.length > 1 || (names.length === 1 && sorted.length > 1)) {
+  const sorted = [...targets.values()].toSorted((a, b) => compareText(a.value, b.value));
+  if (sorted.length > 1 && sorted.some(({ type }) => type === 'CNAME')) {
     return {
       kind: 'refused',
       message: `${hostname} would resolve to ${valuesOf(sorted)}: a record must have either IP addresses or exactly one host name`,

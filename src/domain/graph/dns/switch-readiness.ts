@@ -2,6 +2,8 @@
  * Checks in advance whether a DNS record could be switched in a failover: the authoritative servers return the
  * published targets, external-dns owns the record, and the next target has the same record type.
  */
+
+import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import {
   aliasOf,
   answerOf,
@@ -25,11 +27,7 @@ export interface TxtOwnership {
 }
 
 /** The external-dns flags that name its TXT records. Each is undefined if the flag is not set. */
-export interface TxtNaming {
-  readonly txtPrefix?: string | undefined;
-  readonly txtSuffix?: string | undefined;
-  readonly txtWildcardReplacement?: string | undefined;
-}
+export type TxtNaming = Pick<DRScenarioSpec['dns'], 'txtPrefix' | 'txtSuffix' | 'txtWildcardReplacement'>;
 
 /** Placeholder for the record type in a prefix or suffix. */
 const TYPE = '%{record_type}';

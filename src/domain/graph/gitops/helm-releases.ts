@@ -1,9 +1,9 @@
 /** Finds the Helm releases of an application. `helm upgrade` works after a failover only if their records came along. Pure. */
 
 import { arrayAt, at, numberAt, textAt } from '../../../api/fields.ts';
-import { type KubeObject, objectKey } from '../../../api/object.ts';
+import { groupOf, type KubeObject, objectKey } from '../../../api/object.ts';
 import { RECOVERY_POINT_ANNOTATION } from '../../../api/ownership.ts';
-import { isCustomResource, kindOf } from '../../objects/kinds.ts';
+import { isCustomResource, kindName, kindOf } from '../../objects/kinds.ts';
 import { WORKLOAD_KINDS } from '../../objects/pod-template.ts';
 import { describeTracker, helmReleaseOf, isHelmRecord, trackerOf } from './tracking.ts';
 
@@ -17,8 +17,7 @@ export function helmReleasesOf(objects: readonly KubeObject[]): ReadonlyMap<stri
   const releases = new Map<string, string>();
   for (const object of objects) {
     const release = helmReleaseOf(object);
-    if (release !== undefined && definesRelease(object) && !releases.has(describeTracker(release)))
-      releases.set(describeTracker(release), objectKey(object));
+    if (release && definesRelease(object)) releases.getOrInsert(describeTracker(release), objectKey(object));
   }
   return releases;
 }
@@ -85,16 +84,9 @@ export function scalesDown(
   namespace: string | undefined,
   restored: (key: string) => KubeObject | undefined,
 ): boolean {
-  const running = restored(
-    objectKey({
-      apiVersion: textAt(rendered, 'apiVersion') ?? '',
-      kind: textAt(rendered, 'kind') ?? '',
-      metadata: {
-        namespace: textAt(rendered, 'metadata', 'namespace') ?? namespace ?? '',
-        name: textAt(rendered, 'metadata', 'name') ?? '',
-      },
-    }),
-  );
+  const kind = kindName(groupOf(textAt(rendered, 'apiVersion') ?? ''), textAt(rendered, 'kind') ?? '');
+  const home = textAt(rendered, 'metadata', 'namespace') ?? namespace;
+  const running = restored(`${kind}/${home}/${textAt(rendered, 'metadata', 'name')}`);
   const replicas = numberAt(rendered, 'spec', 'replicas') ?? Infinity;
   // A release can be stored outside the namespace of its objects, so a stopped workload that is not found counts too.
   return (

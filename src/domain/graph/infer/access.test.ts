@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
+import { references } from '../../../../test/support/graph/references.ts';
 import { anObject, aWorkload, controlledBy } from '../../../../test/support/objects.ts';
 import { type KubeObject, objectKey, refKey } from '../../../api/object.ts';
 import { buildGraph } from '../ordering/order.ts';
-import { references } from '../references.ts';
 
 const crd = (name: string, more = {}) => anObject('CustomResourceDefinition', name, more);
 const [plans, runs, other] = [crd('plans.a.example'), crd('runs.a.example'), crd('plans.b.example')];

@@ -7,7 +7,7 @@ import {
   perInventory,
   serviceAccountOfSubject,
 } from '../../objects/inventory.ts';
-import { isCustom, kindOf } from '../../objects/kinds.ts';
+import { BINDING_KINDS, isCustom, kindOf } from '../../objects/kinds.ts';
 import { LabelIndex, type LabelSelector, selectorAt } from '../../objects/labels.ts';
 import { ACCOUNT_ANNOTATION, isAccountToken, tokenServiceAccountOf } from '../selection/account-token.ts';
 import type { ObjectEdge } from '../types.ts';
@@ -22,14 +22,13 @@ import {
 
 const RBAC = 'rbac.authorization.k8s.io';
 const [CRD_GROUP, CRD] = ['apiextensions.k8s.io', 'CustomResourceDefinition'];
-const BINDINGS = [`RoleBinding.${RBAC}`, `ClusterRoleBinding.${RBAC}`];
 
 export const accessRules: readonly Rule[] = [
-  defineRule('binding-role', BINDINGS, {
+  defineRule('binding-role', BINDING_KINDS, {
     description: 'A binding grants a Role or ClusterRole.',
     find: roleOf,
   }),
-  defineRule('binding-subject', BINDINGS, {
+  defineRule('binding-subject', BINDING_KINDS, {
     // A binding may name ServiceAccounts that do not exist or that belong to other applications.
     protectedNamespacesOnly: true,
     description: 'A binding grants permissions to a ServiceAccount, named directly or by its user name.',

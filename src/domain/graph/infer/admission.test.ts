@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
+import { references } from '../../../../test/support/graph/references.ts';
 import { anObject, aWorkload, ownedBy } from '../../../../test/support/objects.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { buildGraph } from '../ordering/order.ts';
-import { references } from '../references.ts';
 
 const CONFIG = 'ValidatingWebhookConfiguration.admissionregistration.k8s.io/guard';
 const webhook = (fields: object) =>

@@ -37,7 +37,9 @@ export function admissionEdges(inventory: Inventory, edges: readonly ObjectEdge[
   );
   return configurations.flatMap(([to, configuration]) => {
     const backend = (needs.get(to) ?? []).filter(({ rule }) => rule === WEBHOOK_RULE).map((edge) => edge.to);
-    const exempt = transitiveDependencies([to, ...backend], needs);
+    const exempt = new Set([to]);
+    // Iteration also visits the dependencies that the loop adds.
+    for (const key of exempt) for (const edge of needs.get(key) ?? []) exempt.add(edge.to);
     for (const key of backend) for (const { from } of attached.get(key) ?? []) exempt.add(from);
     const webhooks = webhooksOf(configuration);
     return [...inventory.objects].flatMap(([from, object]) => {
@@ -51,22 +53,12 @@ export function admissionEdges(inventory: Inventory, edges: readonly ObjectEdge[
   });
 }
 
-/** Objects attached to the backend by these rules share its unit. If they waited, the unit would wait for itself. */
-const ATTACHING_RULES: ReadonlySet<string> = new Set([
+/** These rules attach an object to the unit that it serves. If it waited for that unit's webhook, the unit would wait for itself. */
+export const ATTACHING_RULES: ReadonlySet<string> = new Set([
   'scale-target',
   'disruption-budget',
   'ingress-backend',
 ]);
-
-/** Returns the given keys and all their transitive dependencies. */
-function transitiveDependencies(
-  start: readonly string[],
-  needs: ReadonlyMap<string, readonly ObjectEdge[]>,
-): Set<string> {
-  const reached = new Set(start);
-  for (const key of reached) for (const { to } of needs.get(key) ?? []) reached.add(to);
-  return reached;
-}
 
 export interface Webhook {
   readonly path: string;

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
+import { references } from '../../../../test/support/graph/references.ts';
 import { aDataVolume, aLauncherOf, anInstanceOf, aPvcOf, aVm } from '../../../../test/support/kubevirt.ts';
 import { anObject, controlledBy } from '../../../../test/support/objects.ts';
 import { type KubeObject, objectKey, refKey } from '../../../api/object.ts';
 import { buildInventory } from '../../objects/inventory.ts';
 import { buildGraph } from '../ordering/order.ts';
-import { references } from '../references.ts';
 import { select } from '../selection/select.ts';
 
 const missingOf = (object: KubeObject) =>

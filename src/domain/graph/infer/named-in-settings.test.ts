@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
+import { references } from '../../../../test/support/graph/references.ts';
 import { anObject, aWorkload } from '../../../../test/support/objects.ts';
 import type { KubeObject } from '../../../api/object.ts';
-import { references } from '../references.ts';
 
 const CONTAINER = 'spec.template.spec.containers[0]';
 const web = (container: object) =>

@@ -6,9 +6,11 @@
 import { type KubeObject, type ObjectRef, objectKey, refKey } from '../../../api/object.ts';
 import type { Inventory } from '../../objects/inventory.ts';
 import type { Kind } from '../../objects/kind-names.ts';
+import { parseKindName } from '../../objects/kinds.ts';
 import { type PodTemplate, podTemplatesOf } from '../../objects/pod-template.ts';
+import { WEBHOOK_KINDS } from './extension.ts';
 import { POD_KINDS } from './pods.ts';
-import { type FoundReference, type Rule, serviceWithBackends } from './rule.ts';
+import { defineRule, type FoundReference, type Rule, serviceWithBackends } from './rule.ts';
 import { commandsOf, environmentOf, type Setting } from './settings.ts';
 
 export const settingRules: readonly Rule[] = [
@@ -21,9 +23,7 @@ function settingRule(
   settingsOf: (object: KubeObject, template: PodTemplate) => readonly Setting[],
   subject: string,
 ): Rule {
-  return {
-    name,
-    kinds: POD_KINDS,
+  return defineRule(name, POD_KINDS, {
     certainty: 'likely',
     description: `${subject}, or whose value begins with one, names an object that the workload uses.`,
     inspects: 'others',
@@ -31,7 +31,7 @@ function settingRule(
       podTemplatesOf(object).flatMap((template) =>
         settingsOf(object, template).flatMap((setting) => namedBy(setting, object, inventory)),
       ),
-  };
+  });
 }
 
 const core = (kind: string): readonly Kind[] => [{ group: '', kind }];
@@ -52,13 +52,7 @@ const KINDS_BY_SUFFIX: readonly (readonly [string, readonly Kind[]])[] = [
 const KINDS_BY_NAME_SUFFIX: readonly (readonly [string, readonly Kind[]])[] = [
   ['service', core('Service')],
   ['ds', apps('DaemonSet')],
-  [
-    'webhook',
-    ['ValidatingWebhookConfiguration', 'MutatingWebhookConfiguration'].map((kind) => ({
-      group: 'admissionregistration.k8s.io',
-      kind,
-    })),
-  ],
+  ['webhook', WEBHOOK_KINDS.map(parseKindName)],
 ];
 
 /** Kind prefixes in kubectl's notation, such as `deployment/web`. */

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
+import { references } from '../../../../test/support/graph/references.ts';
 import { anObject } from '../../../../test/support/objects.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { refKey } from '../../../api/object.ts';
-import { references } from '../references.ts';
 
 const istio = (kind: string, spec: object) =>
   anObject(kind, 'shop/x', { apiVersion: 'networking.istio.io/v1', spec });

@@ -19,6 +19,7 @@ import {
   namedAt,
   type Rule,
   serviceWithBackends,
+  typedReference,
 } from './rule.ts';
 
 const INGRESS = 'Ingress.networking.k8s.io';
@@ -83,13 +84,8 @@ function ingressClasses({ spec, metadata }: KubeObject): readonly FoundReference
 
 function classParameters(ingressClassObject: KubeObject): readonly FoundReference[] {
   const parameters = at(ingressClassObject, 'spec', 'parameters');
-  const kind = textAt(parameters, 'kind');
-  const name = textAt(parameters, 'name');
-  if (kind === undefined || name === undefined) return [];
-  const ref = { group: textAt(parameters, 'apiGroup') ?? '', kind, name };
-  const namespace = textAt(parameters, 'namespace');
-  const isNamespaced = textAt(parameters, 'scope') === 'Namespace' && namespace !== undefined;
-  return [{ to: isNamespaced ? { ...ref, namespace } : ref, field: 'spec.parameters.name' }];
+  const namespace = textAt(parameters, 'scope') === 'Namespace' ? textAt(parameters, 'namespace') : undefined;
+  return typedReference(parameters, namespace).map((to) => ({ to, field: 'spec.parameters.name' }));
 }
 
 function externalName(service: KubeObject, inventory: Inventory): readonly FoundReference[] {

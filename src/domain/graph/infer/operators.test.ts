@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
+import { references } from '../../../../test/support/graph/references.ts';
 import { anObject, aWorkload, controlledBy } from '../../../../test/support/objects.ts';
 import { type KubeObject, refKey } from '../../../api/object.ts';
 import { parsePath, valuesAt } from '../../objects/field-path.ts';
 import type { OperatorReference } from '../operators/reference.ts';
 import { operatorReferences } from '../operators.ts';
-import { references } from '../references.ts';
 
 /** Returns the references that one rule finds, whether or not their targets exist. */
 function findings(rule: string, objects: readonly KubeObject[]) {

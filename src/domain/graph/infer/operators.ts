@@ -3,11 +3,11 @@
  * object.
  */
 import { at, definedFields, textAt } from '../../../api/fields.ts';
-import { groupOf, type KubeObject, type ObjectRef, refKey, refOf } from '../../../api/object.ts';
+import { groupOf, type KubeObject, type ObjectRef, objectKey, refKey } from '../../../api/object.ts';
 import { parsePath, type ValueAt, valuesAt } from '../../objects/field-path.ts';
 import { type Inventory, perInventory } from '../../objects/inventory.ts';
 import type { Kind } from '../../objects/kind-names.ts';
-import { kindName, kindOf } from '../../objects/kinds.ts';
+import { kindName, kindOf, parseKindName } from '../../objects/kinds.ts';
 import type { OperatorReference } from '../operators/reference.ts';
 import { CLUSTER_WIDE_KINDS, operatorProducts, operatorReferences } from '../operators.ts';
 import type { Rule } from './rule.ts';
@@ -46,15 +46,10 @@ function targetOf(
   const typed = typeOf(row, value, object, inventory);
   if (typed === undefined) return undefined;
   const { group, kind } = typed;
-  const ownNamespace = object.metadata.namespace;
-  if (
-    isClusterWide(typed, inventory) ||
-    (row.to === 'named' && ownNamespace === undefined && explicitNamespace === undefined)
-  ) {
+  const stated = explicitNamespace ?? object.metadata.namespace;
+  if (isClusterWide(typed, inventory) || (row.to === 'named' && stated === undefined))
     return { group, kind, name };
-  }
-  const namespace =
-    typeof row.namespace === 'object' ? row.namespace.always : (explicitNamespace ?? ownNamespace);
+  const namespace = typeof row.namespace === 'object' ? row.namespace.always : stated;
   return namespace === undefined ? undefined : { group, kind, namespace, name };
 }
 
@@ -79,15 +74,15 @@ function typeOf(
   const { kind, group } = specifiedType(row, value, object);
   if (to === 'sibling') return siblingOf(object, kind ?? defaultKind ?? '', inventory);
   if (to === 'named') {
-    const fallback = defaultKind === undefined ? undefined : parseGroupKind(defaultKind);
+    const fallback = defaultKind === undefined ? undefined : parseKindName(defaultKind);
     const resolved = kind ?? fallback?.kind;
     return resolved === undefined ? undefined : { group: group ?? fallback?.group ?? '', kind: resolved };
   }
   const [first, second] = to;
   const fallback = secondIf !== undefined && at(value, secondIf) === true ? second : first;
   const resolved =
-    kind === undefined ? fallback : to.find((candidate) => parseGroupKind(candidate).kind === kind);
-  return resolved === undefined ? undefined : parseGroupKind(resolved);
+    kind === undefined ? fallback : to.find((candidate) => parseKindName(candidate).kind === kind);
+  return resolved === undefined ? undefined : parseKindName(resolved);
 }
 
 /** Returns the kind and group that the reference itself specifies. */
@@ -127,25 +122,18 @@ function isClusterWide({ group, kind }: Kind, inventory: Inventory): boolean {
   return textAt(inventory.objects.get(refKey(definition)), 'spec', 'scope') === 'Cluster';
 }
 
-function parseGroupKind(text: string): Kind {
-  const dot = text.indexOf('.');
-  return dot < 0 ? { group: '', kind: text } : { group: text.slice(dot + 1), kind: text.slice(0, dot) };
-}
-
 const PRODUCTS = Map.groupBy(operatorProducts, ({ from }) => from);
 
 /** Maps the key of each object that an operator creates to the custom resource that causes it to be created. */
 const producers = perInventory((inventory) => {
-  const found = new Map<string, ObjectRef>();
+  const found = new Map<string, string>();
   for (const object of inventory.objects.values()) {
     const { namespace } = object.metadata;
     for (const { paths, makes } of PRODUCTS.get(kindOf(object)) ?? []) {
       const name = paths.map((path) => valuesAt(object, parsePath(path))[0]?.value).find(isName);
       if (name === undefined || namespace === undefined) continue;
-      for (const product of makes) {
-        const ref = { group: '', kind: product.kind, namespace, name: product.name.replace('{}', name) };
-        found.set(refKey(ref), refOf(object));
-      }
+      for (const product of makes)
+        found.set(`${product.kind}/${namespace}/${product.name.replace('{}', name)}`, objectKey(object));
     }
   }
   return found;
@@ -153,6 +141,6 @@ const producers = perInventory((inventory) => {
 
 const isName = (value: unknown): value is string => typeof value === 'string' && value !== '';
 
-/** Returns the custom resource that will produce a missing object, or undefined if none is known. */
-export const producerOf = (key: string, inventory: Inventory): ObjectRef | undefined =>
+/** Returns the key of the custom resource that will produce a missing object, or undefined if none is known. */
+export const producerOf = (key: string, inventory: Inventory): string | undefined =>
   producers(inventory).get(key);

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
+import { references } from '../../../../test/support/graph/references.ts';
 import { anObject, aWorkload } from '../../../../test/support/objects.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import { buildGraph } from '../ordering/order.ts';
-import { references } from '../references.ts';
 
 const web = aWorkload('Deployment', 'shop/web');
 const db = aWorkload('StatefulSet', 'shop/db');

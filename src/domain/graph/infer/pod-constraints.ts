@@ -5,11 +5,11 @@
  */
 
 import { arrayAt, fieldsAt, textAt, textsAt } from '../../../api/fields.ts';
-import { type KubeObject, objectKey, parseRefKey, refOf } from '../../../api/object.ts';
+import { type KubeObject, objectKey, refOf } from '../../../api/object.ts';
 import { indexBy } from '../../base/alike.ts';
 import { type Inventory, perInventory } from '../../objects/inventory.ts';
-import { kindName, kindOf } from '../../objects/kinds.ts';
-import { type Labels, matches, selectorAt } from '../../objects/labels.ts';
+import { kindOf } from '../../objects/kinds.ts';
+import { LabelIndex, selectorAt } from '../../objects/labels.ts';
 import { podTemplatesOf } from '../../objects/pod-template.ts';
 import { POD_KINDS } from './pods.ts';
 import { defineRule, MAX_AWAITED_WORKLOADS, type Rule, referenceByKey } from './rule.ts';
@@ -105,7 +105,7 @@ export const affinityRule: Rule = defineRule('pod-affinity', POD_KINDS, {
 });
 
 /** When these kinds are ready, their pods have either finished or not started yet. */
-const NOT_RUNNING: ReadonlySet<string> = new Set(['Job.batch', 'CronJob.batch']);
+const NOT_RUNNING = /^(Job|CronJob)\.batch\//;
 
 /** Returns the keys of the workloads whose running pods match an affinity term. No selector matches nothing. */
 function affinityTargets(
@@ -117,10 +117,7 @@ function affinityTargets(
   if (selector === undefined || ownNamespace === undefined) return [];
   return namespacesOf(term, ownNamespace, inventory)
     .flatMap((namespace) => inventory.workloadsMatching(namespace, selector))
-    .filter((key) => {
-      const ref = parseRefKey(key);
-      return ref !== undefined && !NOT_RUNNING.has(kindName(ref.group, ref.kind));
-    });
+    .filter((key) => !NOT_RUNNING.test(key));
 }
 
 /** Returns the namespaces that a term lists or selects. The default is the pod's own namespace. */
@@ -128,18 +125,13 @@ function namespacesOf(term: unknown, ownNamespace: string, inventory: Inventory)
   const listed = textsAt(term, 'namespaces');
   const selector = selectorAt(term, 'namespaceSelector');
   if (selector === undefined) return listed.length === 0 ? [ownNamespace] : listed;
-  const selected = [...namespaceLabels(inventory)].flatMap(([name, labels]) =>
-    matches(selector, labels) ? name : [],
-  );
+  const selected = namespacesByLabel(inventory).find(selector);
   return [...new Set([...listed, ...selected])];
 }
 
-const namespaceLabels = perInventory((inventory): ReadonlyMap<string, Labels> => {
-  const namespaces = [...inventory.objects.values()].filter((object) => kindOf(object) === 'Namespace');
-  return new Map(
-    namespaces.map(({ metadata: { name, labels } }) => [
-      name,
-      { ...labels, 'kubernetes.io/metadata.name': name },
-    ]),
-  );
+const namespacesByLabel = perInventory(({ objects }) => {
+  const index = new LabelIndex();
+  for (const { metadata } of objects.values().filter((object) => kindOf(object) === 'Namespace'))
+    index.add(metadata.name, { ...metadata.labels, 'kubernetes.io/metadata.name': metadata.name });
+  return index;
 });

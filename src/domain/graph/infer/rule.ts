@@ -2,6 +2,8 @@
  * Defines inference rules. A rule reads one kind of field and returns the dependencies that it implies. The rules
  * are listed in rules.ts. Each is tested individually, including the field path, which users see as evidence.
  */
+
+import { definedFields, textAt } from '../../../api/fields.ts';
 import { type KubeObject, type ObjectRef, parseRefKey, refKey } from '../../../api/object.ts';
 import { parsePath, valuesAt } from '../../objects/field-path.ts';
 import type { Inventory } from '../../objects/inventory.ts';
@@ -123,4 +125,12 @@ export function serviceWithBackends(
 export function referenceByKey(key: string, evidence: Omit<FoundReference, 'to'>): readonly FoundReference[] {
   const to = parseRefKey(key);
   return to === undefined ? [] : [{ ...evidence, to }];
+}
+
+/** Reads a reference with `apiGroup`, `kind` and `name`. Returns none if its kind or name is absent. */
+export function typedReference(value: unknown, namespace: string | undefined): readonly ObjectRef[] {
+  const [group = '', kind, name] = ['apiGroup', 'kind', 'name'].map((field) => textAt(value, field));
+  return kind === undefined || name === undefined
+    ? []
+    : [{ group, kind, name, ...definedFields({ namespace }) }];
 }

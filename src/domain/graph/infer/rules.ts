@@ -61,17 +61,15 @@ export const inferenceTable: RuleTable = tableOf([...structureRules, ...inferenc
 
 function tableOf(rules: readonly Rule[]): RuleTable {
   const byKind = new Map<string, KindRules>();
-  return (object) => {
-    const kind = kindOf(object);
-    const known = byKind.get(kind);
-    if (known !== undefined) return known;
-    const names = isCustomResource(object) ? [kind, CUSTOM] : [kind];
-    const applicable = rules.filter(
-      ({ kinds }) => kinds === 'all' || names.some((name) => kinds.includes(name)),
-    );
-    const own = applicable.flatMap((rule) => (rule.inspects === undefined ? rule : []));
-    const inventory = applicable.flatMap((rule) => (rule.inspects === 'others' ? rule : []));
-    byKind.set(kind, { own, inventory });
-    return { own, inventory };
-  };
+  return (object) =>
+    byKind.getOrInsertComputed(kindOf(object), (kind) => {
+      const names = isCustomResource(object) ? [kind, CUSTOM] : [kind];
+      const applicable = rules.filter(
+        ({ kinds }) => kinds === 'all' || names.some((one) => kinds.includes(one)),
+      );
+      return {
+        own: applicable.filter((rule) => rule.inspects === undefined),
+        inventory: applicable.filter((rule) => rule.inspects === 'others'),
+      };
+    });
 }

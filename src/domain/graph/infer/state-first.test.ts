@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
+import { references } from '../../../../test/support/graph/references.ts';
 import { graph, secret, using } from '../../../../test/support/graph/shop-objects.ts';
 import { anObject, aWorkload, controlledBy } from '../../../../test/support/objects.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { objectKey } from '../../../api/object.ts';
 import { buildGraph } from '../ordering/order.ts';
-import { references } from '../references.ts';
 import { omissionChecker } from '../selection/omitted-objects.ts';
 
 const database = anObject('Database', 'shop/db', { apiVersion: 'tools.example/v1' });

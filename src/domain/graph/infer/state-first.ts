@@ -7,7 +7,7 @@
 import { isFields } from '../../../api/fields.ts';
 import { groupOf, type KubeObject, mainOwnerOf, objectKey, ownerKeys, refKey } from '../../../api/object.ts';
 import { type Inventory, perInventory } from '../../objects/inventory.ts';
-import { isCustom, isCustomResource, kindName, kindOf } from '../../objects/kinds.ts';
+import { isCustom, isCustomResource, kindName, kindOf, RBAC_KINDS } from '../../objects/kinds.ts';
 import { DATA_VOLUME } from '../../objects/kubevirt/kinds.ts';
 import { isHelmRecord, isTrackingKey } from '../gitops/tracking.ts';
 import { KAFKA_NODE_POOL, type Owner } from '../operators/state.ts';
@@ -160,8 +160,7 @@ const isState = (object: KubeObject): boolean =>
 
 /** An operator binds a role, or runs its Pods with an account, that it expects to exist. Those that it owns come later. */
 const isGivenPermission = (object: KubeObject): boolean =>
-  /^(ServiceAccount$|(Cluster)?Role(Binding)?\.rbac\.authorization\.k8s\.io$)/.test(kindOf(object)) &&
-  mainOwnerOf(object) === undefined;
+  ['ServiceAccount', ...RBAC_KINDS].includes(kindOf(object)) && mainOwnerOf(object) === undefined;
 
 /** Whether an object is operator-managed state, and therefore comes before its owners. */
 export const isOperatorState = (object: KubeObject, inventory: Inventory): boolean =>

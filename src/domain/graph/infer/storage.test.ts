@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
+import { references } from '../../../../test/support/graph/references.ts';
 import { anObject, aWorkload } from '../../../../test/support/objects.ts';
 import { refKey } from '../../../api/object.ts';
-import { references } from '../references.ts';
 
 const setOf = (replicas: number, start = 0, templates: readonly string[] = ['data']) =>
   aWorkload(

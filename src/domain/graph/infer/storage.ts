@@ -7,7 +7,14 @@ import { kindOf } from '../../objects/kinds.ts';
 import { podTemplatesOf } from '../../objects/pod-template.ts';
 import { storageClassOf } from '../../objects/storage-class.ts';
 import { POD_KINDS } from './pods.ts';
-import { clusterWide, defineRule, type FoundReference, inSameNamespace, type Rule } from './rule.ts';
+import {
+  clusterWide,
+  defineRule,
+  type FoundReference,
+  inSameNamespace,
+  type Rule,
+  typedReference,
+} from './rule.ts';
 
 /** @param path the path of the PVC template including a trailing dot, or empty for a PVC */
 function storageClass(pvc: unknown, path = ''): readonly FoundReference[] {
@@ -16,6 +23,8 @@ function storageClass(pvc: unknown, path = ''): readonly FoundReference[] {
     ? []
     : clusterWide('storage.k8s.io', 'StorageClass', requested.name, `${path}${requested.field}`);
 }
+
+const CLASS_KINDS = ['StorageClass.storage.k8s.io', 'VolumeSnapshotClass.snapshot.storage.k8s.io'];
 
 export const storageRules: readonly Rule[] = [
   defineRule('claim-storage-class', ['PersistentVolumeClaim'], {
@@ -65,16 +74,13 @@ export const storageRules: readonly Rule[] = [
     inspects: 'others',
     find: pvcsOfTemplates,
   }),
-  {
-    name: 'storage-class-secret',
-    kinds: ['StorageClass.storage.k8s.io', 'VolumeSnapshotClass.snapshot.storage.k8s.io'],
-    certainty: 'certain',
+  defineRule('storage-class-secret', CLASS_KINDS, {
     // These are usually the driver's own credentials, in its own namespace and specific to its region.
     protectedNamespacesOnly: true,
     description:
       'A storage driver reads its credentials from the Secret that a class names in its parameters.',
     find: classSecrets,
-  },
+  }),
 ];
 
 /**
@@ -83,12 +89,13 @@ export const storageRules: readonly Rule[] = [
  */
 function dataSources(pvc: KubeObject): readonly FoundReference[] {
   return ['dataSource', 'dataSourceRef'].flatMap((field) => {
-    const kind = textAt(pvc, 'spec', field, 'kind');
-    const name = textAt(pvc, 'spec', field, 'name');
-    const namespace = textAt(pvc, 'spec', field, 'namespace') ?? pvc.metadata.namespace;
-    if (kind === undefined || name === undefined || namespace === undefined) return [];
-    const group = textAt(pvc, 'spec', field, 'apiGroup') ?? '';
-    return [{ to: { group, kind, namespace, name }, field: `spec.${field}.name`, optional: true }];
+    const source = at(pvc, 'spec', field);
+    const namespace = textAt(source, 'namespace') ?? pvc.metadata.namespace;
+    return typedReference(source, namespace).map((to) => ({
+      to,
+      field: `spec.${field}.name`,
+      optional: true,
+    }));
   });
 }
 
@@ -106,10 +113,7 @@ export function pvcsOfTemplates(set: KubeObject, inventory: Inventory): readonly
   const lookupCount = Math.max(0, Math.min(end - first, Math.ceil(MAX_PVC_LOOKUPS / prefixes.length)));
   return prefixes.flatMap((prefix, index) => {
     const ordinals = Array.from({ length: lookupCount }, (_, position) => first + position);
-    const known =
-      pvcOrdinals(inventory)
-        .get(prefix)
-        ?.map(({ ordinal }) => ordinal) ?? [];
+    const known = (pvcOrdinals(inventory).get(prefix) ?? []).map(({ ordinal }) => ordinal);
     const others = known.filter((ordinal) => ordinal >= first + lookupCount && hasOrdinal(set, ordinal));
     const field = `spec.volumeClaimTemplates[${index}].metadata.name`;
     const stem = prefix.slice(prefix.indexOf('/') + 1);

@@ -29,10 +29,8 @@ interface Wave {
 }
 
 function earlierWave(object: KubeObject, inventory: Inventory): readonly FoundReference[] {
-  const application = applicationOf(object);
   const number = waveOf(object);
-  const waves = application === undefined ? undefined : wavesByApplication(inventory).get(application);
-  if (waves === undefined || number === undefined) return [];
+  const waves = wavesByApplication(inventory).get(applicationOf(object)) ?? [];
   const index = waves.findIndex((wave) => wave.number === number);
   const before = waves[index - 1];
   const field = `metadata.annotations["${WAVE}"]`;
@@ -40,14 +38,10 @@ function earlierWave(object: KubeObject, inventory: Inventory): readonly FoundRe
 }
 
 /** Indexes the waves of each application, lowest first, keeping only the objects that the next wave waits for. */
-const wavesByApplication = perInventory((inventory) => {
-  const applications = Map.groupBy(inventory.objects.values(), applicationOf);
-  return new Map(
-    [...applications].map(([application, objects]) => [
-      application,
-      application === undefined ? [] : sortedWaves(objects),
-    ]),
-  );
+const wavesByApplication = perInventory(({ objects }) => {
+  const applications = Map.groupBy(objects.values(), applicationOf);
+  applications.delete(undefined);
+  return new Map([...applications].map(([application, members]) => [application, sortedWaves(members)]));
 });
 
 function sortedWaves(objects: readonly KubeObject[]): readonly Wave[] {

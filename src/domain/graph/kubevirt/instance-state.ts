@@ -2,7 +2,17 @@
  * The state of a VirtualMachine that only its running instance has. A recovery point records it in the manifest, so
  * the stored VM stays identical to the one in the source, and a restore pins it into the VM's spec. Pure.
  */
-import { arrayAt, at, type Fields, fieldsAt, isFields, textAt } from '../../../api/fields.ts';
+
+import { isDeepStrictEqual } from 'node:util';
+import {
+  arrayAt,
+  definedFields,
+  type Fields,
+  fieldsAt,
+  isFields,
+  mergeFields,
+  textAt,
+} from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { isStarted, runStrategyOf } from '../../objects/kubevirt/kinds.ts';
 import type { PointObject } from '../../objects/point-format/point.ts';
@@ -75,29 +85,17 @@ export function withInstanceState(
     const macAddress = addresses.get(textAt(declared, 'name') ?? '');
     return macAddress !== undefined && isFields(declared) ? { ...declared, macAddress } : declared;
   });
-  const pins: readonly (readonly [readonly string[], unknown])[] = [
-    [[...DOMAIN, 'devices', 'interfaces'], addresses.size === 0 ? undefined : interfaces],
-    [[...DOMAIN, 'firmware', 'uuid'], uuid],
-    [[...DOMAIN, 'firmware', 'serial'], serial],
-    [
-      ['spec', 'runStrategy'],
-      running === false && STARTS_ONCE.includes(runStrategyOf(vm)) ? 'Halted' : undefined,
-    ],
+  const firmware = definedFields({ uuid, serial });
+  const domain = {
+    ...(addresses.size > 0 && { devices: { interfaces } }),
+    ...(Object.keys(firmware).length > 0 && { firmware }),
+  };
+  const pinned = [
+    Object.keys(domain).length === 0 ? {} : { template: { spec: { domain } } },
+    running === false && STARTS_ONCE.includes(runStrategyOf(vm)) ? { runStrategy: 'Halted' } : {},
     ...revisionsOf(vm)
       .filter(isRestored)
-      .map(({ matcher, name }) => [['spec', matcher, 'revisionName'], name] as const),
-  ];
-  return pins.reduce<KubeObject>(
-    (pinned, [path, value]) =>
-      value === undefined || at(pinned, ...path) === value
-        ? pinned
-        : { ...pinned, ...set(pinned, path, value) },
-    vm,
-  );
+      .map(({ matcher, name }) => ({ [matcher]: { revisionName: name } })),
+  ].reduce<Fields>(mergeFields, fieldsAt(vm, 'spec') ?? {});
+  return isDeepStrictEqual(pinned, vm['spec']) ? vm : { ...vm, spec: pinned };
 }
-
-/** Sets a field, and creates the objects on the path to it. */
-const set = (fields: Fields, [head = '', ...rest]: readonly string[], value: unknown): Fields => ({
-  ...fields,
-  [head]: rest.length === 0 ? value : set(fieldsAt(fields, head) ?? {}, rest, value),
-});

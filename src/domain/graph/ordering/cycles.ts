@@ -7,6 +7,7 @@ import { isByUserRule } from '../user-rules/apply.ts';
 import { EXPLICIT_RULE } from './explicit-edges.ts';
 import {
   cycleIn,
+  cyclesAmong,
   isCycle,
   needsBetween,
   needsOf,
@@ -125,9 +126,9 @@ export function orderByCertainEdges(keys: readonly string[], all: readonly Objec
       continue;
     }
     const overridden = overriddenIn(edges.filter(isInside));
-    if (overridden.kind === 'cycle') return overridden;
-    if (overridden.edges.length === 0 || warnings.length >= MAX_OVERRIDES) return cycleAmong(first, edges);
-    const { field, from, to } = overridden.by ?? {};
+    if (overridden?.kind === 'cycle') return overridden;
+    if (overridden === undefined || warnings.length >= MAX_OVERRIDES) return cycleAmong(first, edges);
+    const { field, from, to } = overridden.by;
     const why = `this dependency is ignored because ${field} specifies that ${from} comes after ${to}`;
     warnings.push(...overridden.edges.map((edge) => `${describeEdge(edge)}, but ${why}`));
     edges = edges.filter((edge) => !overridden.edges.includes(edge));
@@ -136,14 +137,12 @@ export function orderByCertainEdges(keys: readonly string[], all: readonly Objec
 
 const isUserEdge = (edge: ObjectEdge): boolean => edge.rule === EXPLICIT_RULE || isByUserRule(edge);
 
-type Overridden =
-  | {
-      readonly kind: 'overridden';
-      readonly edges: readonly ObjectEdge[];
-      /** The user's edge that takes precedence, or undefined if the cycles contain none. */
-      readonly by: ObjectEdge | undefined;
-    }
-  | Cycle;
+/** `by` is the user's edge that takes precedence. */
+type Overridden = {
+  readonly kind: 'overridden';
+  readonly edges: readonly ObjectEdge[];
+  readonly by: ObjectEdge;
+};
 
 /**
  * Finds the edges of a cycle that the user overrides. They are the last step on the path back, which points to the
@@ -151,22 +150,21 @@ type Overridden =
  * cycle.
  * @param inside the edges that lie on cycles
  */
-function overriddenIn(inside: readonly ObjectEdge[]): Overridden {
+function overriddenIn(inside: readonly ObjectEdge[]): Overridden | Cycle | undefined {
   const fixed = inside.filter((edge) => isUserEdge(edge) || FIXED_RULES.has(edge.rule));
-  const nodes = [...new Set(fixed.flatMap(({ from, to }) => [from, to]))];
-  const fixedNeeds = needsOf(fixed);
-  const contradiction = stronglyConnectedComponents(nodes, fixedNeeds).find((part) =>
-    isCycle(part, fixedNeeds),
+  const [contradiction] = cyclesAmong(
+    [...new Set(fixed.flatMap(({ from, to }) => [from, to]))],
+    needsOf(fixed),
   );
   if (contradiction !== undefined) return cycleAmong(contradiction, fixed);
   const by = inside.find(isUserEdge);
-  if (by === undefined) return { kind: 'overridden', edges: [], by };
+  if (by === undefined) return undefined;
   const path = pathBetween(by.to, by.from, needsOf(inside), () => true);
   const steps = path
     .slice(1)
     .map((to, index) => inside.filter((edge) => edge.from === path[index] && edge.to === to));
-  const edges = steps.findLast((step) => !step.some((edge) => fixed.includes(edge))) ?? [];
-  return { kind: 'overridden', edges, by };
+  const edges = steps.findLast((step) => !step.some((edge) => fixed.includes(edge)));
+  return edges && { kind: 'overridden', edges, by };
 }
 
 function cycleAmong(part: readonly string[], edges: readonly ObjectEdge[]): Cycle {

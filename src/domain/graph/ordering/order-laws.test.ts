@@ -1,5 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { references } from '../../../../test/support/graph/references.ts';
 import {
   autoscaler,
   budget,
@@ -14,9 +15,10 @@ import { compareEdges } from '../../base/sorting.ts';
 import { buildInventory } from '../../objects/inventory.ts';
 import { STATE_RULE } from '../infer/state-first.ts';
 import { OWNER_RULE } from '../infer/structure.ts';
-import { edgesIn, references } from '../references.ts';
+import { edgesIn } from '../references.ts';
 import type { Graph, GraphResult, ObjectEdge } from '../types.ts';
-import { type CompiledRule, compileRules } from '../user-rules/compile.ts';
+import { compileRules } from '../user-rules/compile.ts';
+import type { CompiledRule } from '../user-rules/expression.ts';
 import type { ExplicitEdge } from './explicit-edges.ts';
 import { buildGraph, graphOfEdges } from './order.ts';
 
@@ -319,7 +321,7 @@ const compiled = compileRules([
     optional: true,
   },
 ]);
-if (compiled.kind === 'problems') throw new Error(compiled.problems[0].message);
+if (compiled.kind === 'problems') throw new Error(compiled.problems[0]);
 const needs = [...compiled.rules];
 
 /**

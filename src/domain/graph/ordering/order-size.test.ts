@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { references } from '../../../../test/support/graph/references.ts';
 import {
   budget,
   config,
@@ -9,7 +10,6 @@ import {
 } from '../../../../test/support/graph/shop-objects.ts';
 import { aWorkload } from '../../../../test/support/objects.ts';
 import { recordTiming } from '../../../../test/support/timing.ts';
-import { references } from '../references.ts';
 import { buildGraph } from './order.ts';
 
 /** Builds five objects per workload with about four edges each, including shared Secrets and an explicit chain. */

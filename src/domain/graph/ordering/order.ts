@@ -12,7 +12,7 @@ import { applyRank, kindOf } from '../../objects/kinds.ts';
 import { edgesIn } from '../references.ts';
 import type { Graph, GraphResult, LeftOut, ObjectEdge, UnitEdge } from '../types.ts';
 import { applyRules } from '../user-rules/apply.ts';
-import { NO_RULES, type UserRules } from '../user-rules/compiled.ts';
+import { NO_RULES, type UserRules } from '../user-rules/compile.ts';
 import { dryRunReadinessRules, keysWithReadinessRule } from '../user-rules/readiness.ts';
 import { orderByCertainEdges, withoutCycles } from './cycles.ts';
 import { type ExplicitEdge, explicitEdges } from './explicit-edges.ts';

@@ -6,7 +6,8 @@
 /** The dependencies of each node. A node without an entry has none. */
 export type Needs = ReadonlyMap<string, readonly string[]>;
 
-type Edge = { readonly from: string; readonly to: string };
+/** `from` waits for `to`. */
+export type Edge = { readonly from: string; readonly to: string };
 
 /** Adjacent edges between the same two nodes count once, so sorted edges yield no duplicates. */
 export function needsOf(edges: readonly Edge[]): Needs {
@@ -80,6 +81,10 @@ interface Visit {
 
 export const isCycle = (component: readonly string[], needs: Needs): boolean =>
   component.length > 1 || component.some((node) => needs.get(node)?.includes(node) ?? false);
+
+/** The components that are cycles. */
+export const cyclesAmong = (nodes: readonly string[], needs: Needs): readonly (readonly string[])[] =>
+  stronglyConnectedComponents(nodes, needs).filter((component) => isCycle(component, needs));
 
 /**
  * Returns a shortest cycle through the alphabetically first node of a cyclic component, starting and ending with

@@ -2,8 +2,10 @@
  * An object that a user orders or has a readiness rule for is waited for, so it never shares a unit with its
  * dependants.
  */
+
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { references } from '../../../../test/support/graph/references.ts';
 import {
   autoscaler,
   config,
@@ -18,16 +20,15 @@ import {
 } from '../../../../test/support/graph/shop-objects.ts';
 import { anObject, aWorkload } from '../../../../test/support/objects.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
-import { references } from '../references.ts';
 import type { Graph } from '../types.ts';
 import {
-  type CompiledRule,
+  compiledReadiness,
   compileReadiness,
   compileRules,
   type UserReadiness,
   type UserRule,
 } from '../user-rules/compile.ts';
-import { compiledReadiness } from '../user-rules/compiled.ts';
+import type { CompiledRule } from '../user-rules/expression.ts';
 import { buildGraph } from './order.ts';
 
 interface Written {
@@ -37,7 +38,7 @@ interface Written {
 
 function compiled(rules: readonly Omit<UserRule, 'name' | 'optional'>[]): readonly CompiledRule[] {
   const all = compileRules(rules.map((rule, index) => ({ name: `n${index}`, optional: true, ...rule })));
-  if (all.kind === 'problems') throw new Error(all.problems[0].message);
+  if (all.kind === 'problems') throw new Error(all.problems[0]);
   return all.rules;
 }
 

@@ -10,6 +10,7 @@ import { compareText } from '../../base/sorting.ts';
 import type { Inventory } from '../../objects/inventory.ts';
 import { isCustom, kindOf } from '../../objects/kinds.ts';
 import { podTemplatesOf, serviceAccountOf, WORKLOAD_KINDS } from '../../objects/pod-template.ts';
+import { ATTACHING_RULES } from '../infer/admission.ts';
 import { backendsOf, WEBHOOK_KINDS } from '../infer/extension.ts';
 import { NAMESPACE_RULE } from '../infer/namespace-rule.ts';
 import { readinessSignalsOf } from '../readiness/signals.ts';
@@ -17,7 +18,7 @@ import { hasReadiness } from '../readiness.ts';
 import type { ObjectEdge } from '../types.ts';
 import { isByUserRule } from '../user-rules/apply.ts';
 import { EXPLICIT_RULE } from './explicit-edges.ts';
-import { isCycle, needsBetween, stronglyConnectedComponents } from './topology.ts';
+import { cyclesAmong, needsBetween } from './topology.ts';
 
 /** Maps each object key to its unit ID, which is the key of the unit's main object. */
 export type Grouping = ReadonlyMap<string, string>;
@@ -59,8 +60,6 @@ export function groupObjects(
   return unitOf;
 }
 
-const WORKLOADS: ReadonlySet<string> = new Set(WORKLOAD_KINDS);
-
 /**
  * Whether an object forms its own unit: a workload, a Namespace, a CRD, a custom resource, or anything else
  * that belongs to the cluster rather than to an application. Cluster-scoped RBAC objects count as part of an
@@ -69,7 +68,7 @@ const WORKLOADS: ReadonlySet<string> = new Set(WORKLOAD_KINDS);
 function needsOwnUnit(object: KubeObject): boolean {
   const group = groupOf(object.apiVersion);
   const isClusterWide = object.metadata.namespace === undefined && group !== 'rbac.authorization.k8s.io';
-  return WORKLOADS.has(kindOf(object)) || isCustom(group) || isClusterWide;
+  return WORKLOAD_KINDS.includes(kindOf(object)) || isCustom(group) || isClusterWide;
 }
 
 interface Serving {
@@ -79,20 +78,16 @@ interface Serving {
   readonly targets: readonly string[];
 }
 
-/** Edges of these rules lead from a serving object to the object that it serves. */
-const SERVING_RULES: ReadonlySet<string> = new Set(['scale-target', 'disruption-budget', 'ingress-backend']);
-
 /** @returns undefined when the object is not of a kind that serves another */
 function servingOf(key: string, inventory: Inventory, neighbours: Neighbours): Serving | undefined {
   const object = inventory.objects.get(key);
-  if (object !== undefined && kindOf(object) === 'Service')
-    return { key, rank: 0, targets: inventory.workloadsBehind(key) };
-  if (object !== undefined && WEBHOOK_KINDS.includes(kindOf(object)))
+  if (object === undefined) return undefined;
+  if (kindOf(object) === 'Service') return { key, rank: 0, targets: inventory.workloadsBehind(key) };
+  if (WEBHOOK_KINDS.includes(kindOf(object)))
     return { key, rank: 1, targets: selfRegisteringBackends(object, inventory) };
   // An Ingress that waits for a load balancer must not hold up the dependants of its backend.
-  if (object !== undefined && readinessSignalsOf(object).length > 0) return undefined;
-  const targets = neighbours.served.get(key);
-  return targets === undefined ? undefined : { key, rank: 1, targets };
+  const targets = readinessSignalsOf(object).length > 0 ? undefined : neighbours.served.get(key);
+  return targets && { key, rank: 1, targets };
 }
 
 interface Neighbours {
@@ -110,7 +105,7 @@ function neighboursOf(edges: readonly ObjectEdge[], withRule: ReadonlySet<string
   for (const edge of edges) {
     const { from, to, rule } = edge;
     dependants.getOrInsert(to, []).push(from);
-    if (SERVING_RULES.has(rule)) served.getOrInsert(from, []).push(to);
+    if (ATTACHING_RULES.has(rule)) served.getOrInsert(from, []).push(to);
     if (rule !== EXPLICIT_RULE && !isByUserRule(edge) && !withRule.has(to)) continue;
     apart.getOrInsert(from, []).push(to);
     apart.getOrInsert(to, []).push(from);
@@ -170,18 +165,13 @@ export function splitCyclicUnits(grouping: Grouping, edges: readonly ObjectEdge[
   const unitOf = new Map(grouping);
   for (;;) {
     const members = membersOf(unitOf);
-    const cycles = cyclesOf(unitOf, edges);
+    const needs = needsBetween(edges, (key) => unitOf.get(key));
+    const cycles = cyclesAmong([...members.keys()].toSorted(compareText), needs);
     if (cycles.length === 0) return unitOf;
     for (const unit of cycles.flatMap((cycle) => smallerHalf(cycle, members))) {
       for (const key of members.get(unit) ?? []) unitOf.set(key, key);
     }
   }
-}
-
-function cyclesOf(unitOf: Grouping, edges: readonly ObjectEdge[]): readonly (readonly string[])[] {
-  const needs = needsBetween(edges, (key) => unitOf.get(key));
-  const units = [...new Set(unitOf.values())].toSorted(compareText);
-  return stronglyConnectedComponents(units, needs).filter((component) => isCycle(component, needs));
 }
 
 function smallerHalf(
@@ -196,11 +186,8 @@ function smallerHalf(
 }
 
 /** Returns the object keys of each unit, in the order of the grouping. */
-export function membersOf(unitOf: Grouping): ReadonlyMap<string, readonly string[]> {
-  const members = new Map<string, string[]>();
-  for (const [key, unit] of unitOf) members.getOrInsert(unit, []).push(key);
-  return members;
-}
+export const membersOf = (unitOf: Grouping): ReadonlyMap<string, readonly string[]> =>
+  Map.groupBy(unitOf.keys(), (key) => unitOf.get(key) ?? key);
 
 // Batches standalone objects into shared units. An object is standalone if nothing refers to it and it refers only
 // to its namespace. Ten Helm releases leave a hundred such Secrets, and a unit for each would add a step to every

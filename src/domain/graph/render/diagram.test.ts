@@ -15,7 +15,7 @@ const odd = {
     {
       from: A,
       to: B,
-      because: [{ from: A, to: B, rule: 'user:"x"', field: 'spec["a\\b"]', certainty: 'certain' }],
+      because: [{ from: A, to: B, rule: 'user:"x"', field: 'spec["a\\b"]', certainty: 'certain' as const }],
     },
   ],
   longestPath: [],

@@ -2,8 +2,10 @@
  * Renders a graph as Graphviz DOT, Mermaid or complete JSON. Arrows point from a dependant to its dependency.
  * Object names appear only in quoted labels, and node IDs are generated.
  */
+
+import { counted } from '../../base/first-few.ts';
 import { byWave, type GraphRecord } from './record.ts';
-import { count, keyShortener } from './text.ts';
+import { keyShortener } from './text.ts';
 import { keysOf } from './tree.ts';
 
 function diagramOf(record: GraphRecord) {
@@ -25,7 +27,7 @@ function diagramOf(record: GraphRecord) {
 }
 
 const labelOf = (name: string, objects = 1): readonly string[] =>
-  objects > 1 ? [name, count(objects, 'object')] : [name];
+  objects > 1 ? [name, counted(objects, 'object')] : [name];
 
 /**
  * Renders input for `dot -Tsvg`. Waves are ranks, an arrow's tooltip shows its evidence, and the longest path is

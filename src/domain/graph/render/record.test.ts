@@ -6,7 +6,13 @@ import { byWave, type GraphRecord, graphFingerprint, recordOf, unpack, wavesOf }
 import { pack } from './record-codec.ts';
 
 const text = fc.string({ maxLength: 40 });
-const evidence = fc.record({ from: text, to: text, rule: text, field: text, certainty: text });
+const evidence = fc.record({
+  from: text,
+  to: text,
+  rule: text,
+  field: text,
+  certainty: fc.constantFrom('certain', 'likely'),
+});
 const records: fc.Arbitrary<GraphRecord> = fc
   .record({
     units: fc.array(fc.record({ id: text, objects: fc.array(text) }), { maxLength: 20 }),

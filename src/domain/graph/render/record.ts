@@ -5,21 +5,11 @@
  */
 import { z } from 'zod';
 import { gunzipBase64 } from '../../base/gunzip.ts';
-import type { PointManifest } from '../../objects/point-format/point.ts';
-import { needsOf, stronglyConnectedComponents } from '../ordering/topology.ts';
+import { edge, type PointManifest, pointManifest, pointObject } from '../../objects/point-format/point.ts';
+import { type Edge, needsOf, stronglyConnectedComponents } from '../ordering/topology.ts';
 
-const evidence = z.object({
-  from: z.string(),
-  to: z.string(),
-  rule: z.string(),
-  field: z.string(),
-  /** `certain` or `likely`. */
-  certainty: z.string(),
-  /** The part of the field that names the target, if the field holds a longer text. */
-  matched: z.string().optional(),
-});
 /** Why one object needs another. */
-export type Evidence = z.infer<typeof evidence>;
+export type Evidence = z.infer<typeof edge>;
 
 const omission = z.enum(['inclusions', 'further-evidence', 'evidence', 'left-out', 'edges']);
 /**
@@ -38,25 +28,11 @@ export const graphRecord = z.object({
   sequence: z.int().optional(),
   /** The capture time of that point, in RFC 3339 format. */
   capturedAt: z.string(),
-  objects: z.array(
-    z.object({
-      key: z.string(),
-      bytes: z.int(),
-      /**
-       * The object that refers to this one or is served by it, and how. Absent if the object was selected
-       * directly.
-       */
-      why: z.object({ by: z.string(), rule: z.string(), field: z.string() }).optional(),
-    }),
-  ),
-  units: z.array(z.object({ id: z.string(), objects: z.array(z.string()) })),
-  edges: z.array(z.object({ from: z.string(), to: z.string(), because: z.array(evidence) })),
-  longestPath: z.array(z.string()),
-  leftOut: z.array(z.object({ key: z.string(), reason: z.string() })),
-  /** The number of unselected objects, since `leftOut` may list only some. Absent if all objects were selected. */
-  notChosen: z.int().optional(),
+  objects: z.array(pointObject.pick({ key: true, bytes: true, why: true })),
+  ...pointManifest.pick({ units: true, edges: true, longestPath: true, leftOut: true, notChosen: true })
+    .shape,
   /** Required references whose targets do not exist in the source. */
-  dangling: z.array(evidence),
+  dangling: z.array(edge),
   missingNamespaces: z.array(z.string()),
   volumesWithoutData: z.array(z.string()),
   omitted: z.array(omission),
@@ -127,7 +103,7 @@ export function* shrinkingRecords(whole: GraphRecord): Generator<GraphRecord> {
     omitted: hadWhy ? ['inclusions', ...omitted] : omitted,
   });
   const edgesWith = (reasons: number) =>
-    whole.edges.map((edge) => ({ ...edge, because: edge.because.slice(0, reasons) }));
+    whole.edges.map((one) => ({ ...one, because: one.because.slice(0, reasons) }));
   if (hadWhy) yield without({});
   yield without({ edges: edgesWith(1) }, 'further-evidence');
   yield without({ edges: edgesWith(0) }, 'evidence');
@@ -177,7 +153,7 @@ export async function unpack(text: string, limit = UNPACKED_LIMIT): Promise<Unpa
 
 export interface WaveInput {
   readonly units: readonly { readonly id: string }[];
-  readonly edges: readonly { readonly from: string; readonly to: string }[];
+  readonly edges: readonly Edge[];
 }
 
 /** Returns the wave of each unit, counted from 1. In the map, every unit comes after its dependencies. */

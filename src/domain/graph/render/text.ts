@@ -4,44 +4,13 @@
  */
 
 /** Returns a function that shortens the keys of one graph. A kind that exists in two groups keeps its group. */
-export function keyShortener(keys: Iterable<string>): (key: string) => string {
-  const groups = new Map<string, string>();
-  const ambiguous = new Set<string>();
-  for (const key of keys) {
-    const { kind, group } = typeOf(key);
-    const known = groups.get(kind);
-    if (known === undefined) groups.set(kind, group);
-    else if (known !== group) ambiguous.add(kind);
-  }
-  return (key) => {
-    const { kind, group, rest } = typeOf(key);
-    return group === '' || ambiguous.has(kind) ? key : `${kind}${rest}`;
-  };
+export function keyShortener(keys: readonly string[]): (key: string) => string {
+  const kinds = Map.groupBy(new Set(keys.map(kindIn)), withoutGroup);
+  return (key) => ((kinds.get(withoutGroup(kindIn(key)))?.length ?? 0) > 1 ? key : withoutGroup(key));
 }
 
-function typeOf(key: string): { readonly kind: string; readonly group: string; readonly rest: string } {
-  const slash = key.indexOf('/');
-  const typed = slash < 0 ? key : key.slice(0, slash);
-  const dot = typed.indexOf('.');
-  return {
-    kind: dot < 0 ? typed : typed.slice(0, dot),
-    group: dot < 0 ? '' : typed.slice(dot + 1),
-    rest: slash < 0 ? '' : key.slice(slash),
-  };
-}
-
-/** `1 object`, `2 objects`, `1 dependency`, `0 dependencies`. */
-export function count(number: number, noun: string): string {
-  if (number === 1) return `1 ${noun}`;
-  return `${number} ${noun.endsWith('y') ? `${noun.slice(0, -1)}ies` : `${noun}s`}`;
-}
-
-/** `512 B`, `12.3 KiB`, `4.0 MiB`. */
-export function bytesText(bytes: number): string {
-  if (Math.abs(bytes) < 1024) return `${bytes} B`;
-  const kib = bytes / 1024;
-  return Math.abs(kib) < 1024 ? `${kib.toFixed(1)} KiB` : `${(kib / 1024).toFixed(1)} MiB`;
-}
+const kindIn = (key: string): string => key.replace(/\/.*/, '');
+const withoutGroup = (key: string): string => key.replace(/^([^./]*)[^/]*/, '$1');
 
 const MAX_PARTIAL_WORD = 12;
 

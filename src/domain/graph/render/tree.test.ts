@@ -79,7 +79,7 @@ describe('the tree of a graph', () => {
         to: 'Secret/shop/s',
         rule: 'env-from-secret',
         field: 'spec.template.spec.containers[0].envFrom[0]',
-        certainty: 'certain',
+        certainty: 'certain' as const,
       },
     ];
     const record = {

@@ -3,9 +3,12 @@
  * can start, followed by its objects and its dependencies. A dependency is shown with its name, its wave and the
  * field that causes it.
  */
+
+import { counted } from '../../base/first-few.ts';
+import { formatBytes } from '../../base/progress.ts';
 import { NAMESPACE_RULE } from '../infer/namespace-rule.ts';
 import { byWave, type Evidence, type GraphRecord, omissionText, wavesOf } from './record.ts';
-import { bytesText, count, keyShortener, leftOutText, plain, type Style, truncateMiddle } from './text.ts';
+import { keyShortener, leftOutText, plain, type Style, truncateMiddle } from './text.ts';
 
 /** The line width in columns. Longer names are never broken. */
 const WIDTH = 100;
@@ -52,8 +55,8 @@ function heading({ record, waves, style }: Context): readonly string[] {
   const last = [...waves.values()].reduce((most, wave) => Math.max(most, wave), 0);
   return [
     style.bold(
-      `${scenario.namespace}/${scenario.name}: ${count(objects.length, 'object')} (${bytesText(bytes)}) in ` +
-        `${count(units.length, 'unit')}, ${count(edges.length, 'dependency')}, ${count(last, 'wave')}`,
+      `${scenario.namespace}/${scenario.name}: ${counted(objects.length, 'object')} (${formatBytes(bytes)}) in ` +
+        `${counted(units.length, 'unit')}, ${counted(edges.length, 'dependency')}, ${counted(last, 'wave')}`,
     ),
     `from region ${sourceRegion}, ${point === '' ? 'observed at' : `recovery point ${point}, captured at`} ${capturedAt}`,
     'A unit starts as soon as its dependencies are ready. Its wave is the earliest it can start in.',
@@ -61,7 +64,7 @@ function heading({ record, waves, style }: Context): readonly string[] {
 }
 
 function waveLines(ids: readonly string[], wave: number, context: Context): readonly string[] {
-  const title = `Wave ${wave}: ${count(ids.length, 'unit')}`;
+  const title = `Wave ${wave}: ${counted(ids.length, 'unit')}`;
   const objects = new Map(context.record.units.map((unit) => [unit.id, unit.objects]));
   return [
     context.style.bold(title),
@@ -101,7 +104,7 @@ function needLines({ to, because }: GraphRecord['edges'][number], context: Conte
       .slice(0, MAX_LISTED_REASONS)
       .flatMap((reason) => reasonLines(reason, short))
       .map(style.dim),
-    ...(rest > 0 ? [style.dim(`    and ${count(rest, 'more reason')}`)] : []),
+    ...(rest > 0 ? [style.dim(`    and ${counted(rest, 'more reason')}`)] : []),
   ];
 }
 
@@ -139,12 +142,12 @@ function footer({ record, short, style }: Context): readonly string[] {
     section(longestPath, ...wrapped(`Longest path (${longestPath.length}): ${path}`)),
     section(
       leftOut,
-      `Excluded: ${count(excluded, 'object')}`,
+      `Excluded: ${counted(excluded, 'object')}`,
       ...reasons.map(({ reason, number }) => `  ${number} ${leftOutText(reason)} (${reason})`),
     ),
     section(
       dangling,
-      style.warning(`Referenced but missing in the source: ${count(dangling.length, 'object')}`),
+      style.warning(`Referenced but missing in the source: ${counted(dangling.length, 'object')}`),
       ...dangling
         .slice(0, MAX_LISTED_DANGLING)
         .flatMap((reference) => [`  ${short(reference.to)} needed by`, ...reasonLines(reference, short)]),

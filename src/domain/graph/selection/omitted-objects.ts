@@ -21,7 +21,7 @@ import {
 } from '../../../api/ownership.ts';
 import { GROUP } from '../../../api/v1alpha1/common.ts';
 import { aggregatedVersionOf, cachedInventory } from '../../objects/inventory.ts';
-import { isCustomResource, kindName, kindOf } from '../../objects/kinds.ts';
+import { isCustomResource, kindName, kindOf, ownerKey } from '../../objects/kinds.ts';
 import { METHOD_KINDS } from '../../objects/method-kinds.ts';
 import { MOVER_NAMESPACE } from '../../objects/own-names.ts';
 import { claimNamesOf } from '../../objects/pod-template.ts';
@@ -82,7 +82,7 @@ function decideWithOwners(first: KubeObject, neighbours: Neighbours, verdicts: M
       continue;
     }
     visiting.add(key);
-    for (const ownedBy of ownerKeys(object)) {
+    for (const ownedBy of ownersOf(object)) {
       const owner = neighbours.get(ownedBy);
       // An owner that is still being visited means an ownership cycle. Objects that own each other are kept.
       if (owner !== undefined && !visiting.has(ownedBy)) stack.push(owner);
@@ -182,18 +182,13 @@ const INHERITED: ReadonlySet<LeftOutReason> = new Set([
  * or not yet decided counts as kept.
  */
 function inheritedVerdict(object: KubeObject, verdicts: ReadonlyMap<string, Verdict>): Verdict {
-  const owners = ownerKeys(object).map((key) => verdicts.get(key) ?? 'kept');
+  const owners = ownersOf(object).map((key) => verdicts.get(key) ?? 'kept');
   const [first = 'kept'] = owners;
   return owners.every((verdict) => verdict !== 'kept' && INHERITED.has(verdict)) ? first : 'kept';
 }
 
-function ownerKeys({ metadata }: KubeObject): readonly string[] {
-  const { namespace, ownerReferences = [] } = metadata;
-  return ownerReferences.map(({ apiVersion, kind, name }) => {
-    const ref = { group: groupOf(apiVersion), kind, name };
-    return refKey(namespace === undefined ? ref : { ...ref, namespace });
-  });
-}
+const ownersOf = (object: KubeObject): readonly string[] =>
+  (object.metadata.ownerReferences ?? []).map((owner) => ownerKey(object, owner));
 
 /** Volume data is replicated separately. A restored snapshot object would snapshot the new, still empty PVC. */
 const VOLUME_KINDS: ReadonlySet<string> = new Set([
@@ -224,7 +219,7 @@ function isClusterOwned(object: KubeObject, kind: string, neighbours: Neighbours
     case 'Secret':
       return isClusterManagedToken(object, neighbours);
     case 'Service':
-      return namespace === 'default' && name === 'kubernetes';
+      return isApiServer(object);
     case 'Endpoints':
       return (
         isApiServer(object) ||

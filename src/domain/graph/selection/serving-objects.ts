@@ -82,10 +82,9 @@ function indexKnown(known: readonly KubeObject[], lookup: KindLookup | undefined
   const versions = new Map<string, string>();
   for (const object of known) {
     const key = objectKey(object);
-    for (const account of accountsOf(object)) if (!accounts.has(account)) accounts.set(account, key);
-    if (!versions.has(object.apiVersion)) versions.set(object.apiVersion, key);
-    const kindInNamespace = `${kindOf(object)}/${object.metadata.namespace}`;
-    if (!places.has(kindInNamespace)) places.set(kindInNamespace, key);
+    for (const account of accountsOf(object)) accounts.getOrInsert(account, key);
+    versions.getOrInsert(object.apiVersion, key);
+    places.getOrInsert(`${kindOf(object)}/${object.metadata.namespace}`, key);
   }
   return {
     inventory: cachedInventory(known, lookup),
@@ -118,11 +117,7 @@ function reasonToServe(object: KubeObject, index: KnownIndex): Reason | undefine
         ? servedBy(sliceOwner(object), 'service-endpoints', 'metadata.labels')
         : undefined;
     case 'Service':
-      return servedBy(
-        selectedBy(object, serviceSelector(object), index),
-        'service-selector',
-        'spec.selector',
-      );
+      return servedBy(selectedBy(object, podsBehind(object), index), 'service-selector', 'spec.selector');
     case 'NetworkPolicy.networking.k8s.io':
       return servedBy(selectedBy(object, podSelector(object), index), 'network-policy', 'spec.podSelector');
     case 'PersistentVolumeClaim':
@@ -149,9 +144,8 @@ function byRule(object: KubeObject, { inventory }: KnownIndex): Reason | undefin
 const podSelector = (policy: KubeObject) => selectorAt(policy, 'spec', 'podSelector');
 
 /** A Service with an empty selector selects nothing, unlike a NetworkPolicy, which then selects every pod. */
-function serviceSelector(service: KubeObject): LabelSelector | undefined {
-  return hasSelector(service) ? { matchLabels: labelsAt(service, 'spec', 'selector') } : undefined;
-}
+const podsBehind = (service: KubeObject): LabelSelector | undefined =>
+  hasSelector(service) ? { matchLabels: labelsAt(service, 'spec', 'selector') } : undefined;
 
 /** Returns the key of the first known workload that an object's selector matches. */
 function selectedBy(
@@ -236,16 +230,11 @@ function grantedRole(role: KubeObject, index: KnownIndex): Reason | undefined {
 
 /** Matches a workload behind a known Service, because a Service is useless without its backends. */
 function backendOfKnownService(object: KubeObject, { services }: KnownIndex): Reason | undefined {
-  const service = podTemplatesOf(object)
-    .flatMap(({ labels }) =>
-      Object.entries(labels).flatMap(([label, value]) => {
-        const candidateServices = services.get(labelKey(object, label, value)) ?? [];
-        return candidateServices.filter((candidate) =>
-          matches({ matchLabels: labelsAt(candidate, 'spec', 'selector') }, labels),
-        );
-      }),
-    )
-    .at(0);
+  const [service] = podTemplatesOf(object).flatMap(({ labels }) =>
+    Object.entries(labels)
+      .flatMap(([label, value]) => services.get(labelKey(object, label, value)) ?? [])
+      .filter((one) => matches({ matchLabels: labelsAt(one, 'spec', 'selector') }, labels)),
+  );
   return servedBy(service && objectKey(service), 'answers-service', 'metadata.labels');
 }
 

@@ -12,7 +12,7 @@ import { protectedNamespaceRules } from '../infer/rules.ts';
 import { isOptional, linksIn, missingIn, referenceOf } from '../references.ts';
 import type { Inclusion, Reference } from '../types.ts';
 import { applyRules } from '../user-rules/apply.ts';
-import { NO_RULES, type UserRules } from '../user-rules/compiled.ts';
+import { NO_RULES, type UserRules } from '../user-rules/compile.ts';
 import { isSuppliedByCluster, isSystemPermission } from './cluster-supplied.ts';
 import { findServingObjects } from './serving-objects.ts';
 

@@ -21,7 +21,7 @@ const rule = (match: string, needs: UserRule['needs'], optional = false): UserRu
 
 function apply(rules: readonly UserRule[], objects: readonly KubeObject[], budget?: Budget): RuleReferences {
   const compiled = compileRules(rules);
-  if (compiled.kind === 'problems') throw new Error(compiled.problems[0].message);
+  if (compiled.kind === 'problems') throw new Error(compiled.problems[0]);
   return applyRules(compiled.rules, objects, budget);
 }
 
@@ -351,7 +351,7 @@ it('repeats the same result with any budget, because cached evaluations cost the
     rule("object.kind == 'Deployment'", { object: "object.spec.uses.map(u, 'StatefulSet/shop/' + u)" }),
     { ...rule("object.spec.team == 'a'", { match: 'object.spec.team == other.spec.team' }), name: 'team' },
   ]);
-  if (compiled.kind === 'problems') throw new Error(compiled.problems[0].message);
+  if (compiled.kind === 'problems') throw new Error(compiled.problems[0]);
   const budgets = Array.from({ length: 80 }, (_, index) => ({ ...DEFAULT_BUDGET, rule: 1 + 4 * index }));
   const first = budgets.map((budget) => applyRules(compiled.rules, shop, budget));
   const again = budgets.toReversed().map((budget) => applyRules(compiled.rules, shop, budget));

@@ -3,11 +3,12 @@
  * that are not yet known, so this runs again in every round of dependency discovery. Only the findings of the last
  * round count.
  */
+
 import { type KubeObject, type ObjectRef, parseRefKey, refKey } from '../../../api/object.ts';
 import { compareEdges, compareText } from '../../base/sorting.ts';
 import type { ObjectEdge, Reference } from '../types.ts';
-import type { CompiledRule } from './compile.ts';
 import type { Scope } from './evaluate.ts';
+import type { CompiledRule } from './expression.ts';
 import { conjuncts, type Expression, mentions } from './expression.ts';
 import {
   alwaysFails,

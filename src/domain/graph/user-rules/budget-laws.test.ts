@@ -126,7 +126,7 @@ describe('the names that a rule returns', () => {
   const applied = (object: KubeObject) => {
     const needs = { object: "object.data.items.split(',')" };
     const compiled = compileRules([{ name: 'mine', match: 'true', needs, optional: true }]);
-    if (compiled.kind === 'problems') throw new Error(compiled.problems[0].message);
+    if (compiled.kind === 'problems') throw new Error(compiled.problems[0]);
     return applyRules(compiled.rules, [object]);
   };
 

@@ -6,7 +6,7 @@ const problemOf = (
   { pair = false, gives = 'bool' }: { pair?: boolean; gives?: ResultType } = {},
 ) => {
   const parsed = parseExpression(text, pair, gives);
-  return parsed.kind === 'problem' ? parsed.problem : undefined;
+  return parsed.kind === 'problem' ? parsed : undefined;
 };
 
 describe('expression validation', () => {
@@ -38,7 +38,7 @@ describe('expression validation', () => {
   )('%s %s (at character %s)', (text, message, column) => {
     const found = problemOf(String(text));
     expect(found?.message).toContain(message);
-    expect(found?.column).toBe(column);
+    expect(found?.message.endsWith(` (at character ${column})`)).toBe(true);
   });
 
   it('requires names where names are expected', () => {
@@ -66,7 +66,9 @@ describe('expression validation', () => {
     ['a chain of maps', `[1]${'.map(a,a)'.repeat(100)} == [1]`],
     ['choices', `${'true?'.repeat(90)}true${':true'.repeat(90)}`],
   ])('rejects too many %s as too large', (_name, text) => {
-    expect(problemOf(text)?.message).toBe('is too large or nested too deeply: split the rule into several');
+    expect(problemOf(text)?.message).toMatch(
+      /^is too large or nested too deeply: split the rule into several/,
+    );
   });
 
   it('rejects an overlong expression without parsing it', () => {

@@ -11,15 +11,10 @@ import { OPERATORS } from './operators.ts';
 /** The required result of an expression: a boolean, or an object name or list of object names. */
 export type ResultType = 'bool' | 'names';
 
-export interface ExpressionProblem {
-  readonly message: string;
-  /** The position in the expression, counted from 1. */
-  readonly column?: number;
-}
-
 export type ParsedExpression =
   | { readonly kind: 'expression'; readonly expression: Expression }
-  | { readonly kind: 'problem'; readonly problem: ExpressionProblem };
+  /** The problem and the remedy, worded to continue "the expression …". */
+  | { readonly kind: 'problem'; readonly message: string };
 
 /** These bound the recursion of all code that walks an expression. 1024 characters rarely reach them. */
 const LIMITS = {
@@ -69,9 +64,10 @@ export function parseExpression(text: string, pair: boolean, resultType: ResultT
   }
 }
 
+/** @param column the position in the expression, counted from 1 */
 const problem = (message: string, column?: number): ParsedExpression => ({
   kind: 'problem',
-  problem: column === undefined ? { message } : { message, column },
+  message: column === undefined ? message : `${message} (at character ${column})`,
 });
 
 type CheckError = ReturnType<Environment['check']>['error'];

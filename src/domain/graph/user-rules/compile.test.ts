@@ -1,11 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import {
-  compileReadiness,
-  compileRules,
-  describeProblem,
-  type UserReadiness,
-  type UserRule,
-} from './compile.ts';
+import { compileReadiness, compileRules, type UserReadiness, type UserRule } from './compile.ts';
 
 const rule = (changes: Partial<UserRule> = {}): UserRule => ({
   name: 'queue-first',
@@ -17,7 +11,7 @@ const rule = (changes: Partial<UserRule> = {}): UserRule => ({
 
 function problems(...rules: readonly UserRule[]): readonly string[] {
   const compiled = compileRules(rules);
-  return compiled.kind === 'problems' ? compiled.problems.map(describeProblem) : [];
+  return compiled.kind === 'problems' ? compiled.problems : [];
 }
 
 describe('compiling the dependency rules of a scenario', () => {
@@ -84,10 +78,8 @@ describe('compiling readiness rules', () => {
     ['failed', "object.kind.matches('(a+)+$')", /failed: .* calls matches\(\), which rules do not support/],
   ] as const)('names the rule and the field when %s is %s', (field, text, expected) => {
     const compiled = compileReadiness([readiness({ [field]: text })]);
-    expect(compiled.kind === 'problems' && compiled.problems.map(describeProblem)).toEqual([
-      expect.stringMatching(expected),
-    ]);
-    expect(compiled.kind === 'problems' && describeProblem(compiled.problems[0])).toMatch(
+    expect(compiled.kind === 'problems' && compiled.problems).toEqual([expect.stringMatching(expected)]);
+    expect(compiled.kind === 'problems' && compiled.problems[0]).toMatch(
       /^spec\.dependencies\.readiness\[0\]/,
     );
   });

@@ -6,38 +6,18 @@
 import { truncate } from '../../../api/truncate.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { parseExpression } from './cel.ts';
-import type { Expression } from './expression.ts';
+import type { CompiledReadiness, CompiledRule, CompiledText } from './expression.ts';
 
 /** The lists of `spec.dependencies` that hold rules in CEL. */
 export type RuleList = 'rules' | 'readiness';
 
-export interface RuleProblem {
-  readonly list: RuleList;
-  /** The rule's index in the list, from 0. */
-  readonly index: number;
-  readonly rule: string;
-  /** Within the rule: `match`, `needs`, `needs.object`, `needs.match`, `ready`, `failed` or `name`. */
-  readonly field: string;
-  /** The text of the expression, or empty if the field is not an expression. */
-  readonly expression: string;
-  /** The problem and the remedy, worded to continue "the expression …". */
-  readonly message: string;
-  readonly column?: number;
-}
-
 export type Compiled<Rule> =
   | { readonly kind: 'compiled'; readonly rules: readonly Rule[] }
-  | { readonly kind: 'problems'; readonly problems: readonly [RuleProblem, ...RuleProblem[]] };
+  /** Each has its location, the expression, the cause and the remedy. */
+  | { readonly kind: 'problems'; readonly problems: readonly string[] };
 
 /** Ends the compilation of a rule, because later problems in the same rule often follow from the first. */
-class InvalidField extends Error {
-  readonly problem: Omit<RuleProblem, 'list' | 'index' | 'rule'>;
-
-  constructor(problem: InvalidField['problem']) {
-    super(problem.message);
-    this.problem = problem;
-  }
-}
+class InvalidField extends Error {}
 
 /** Returns either all compiled rules of a list or all their problems. */
 function compileAll<Written extends { readonly name: string }, Rule>(
@@ -46,59 +26,28 @@ function compileAll<Written extends { readonly name: string }, Rule>(
   compile: (rule: Written) => Rule,
 ): Compiled<Rule> {
   const rules: Rule[] = [];
-  const problems: RuleProblem[] = [];
+  const problems: string[] = [];
   for (const [index, entry] of written.entries()) {
-    const location = { list, index, rule: entry.name };
+    const location = `spec.dependencies.${list}[${index}] ("${entry.name}")`;
     try {
       rules.push(compile(entry));
     } catch (error) {
       if (!(error instanceof InvalidField)) throw error;
-      problems.push({ ...location, ...error.problem });
+      problems.push(`${location}, ${error.message}`);
     }
-    if (written.findIndex(({ name }) => name === entry.name) < index) {
-      const message = 'is already used by an earlier rule: choose a unique name';
-      problems.push({ ...location, field: 'name', expression: '', message });
-    }
+    if (written.findIndex(({ name }) => name === entry.name) < index)
+      problems.push(`${location}, name is already used by an earlier rule: choose a unique name`);
   }
-  const [first, ...others] = problems;
-  return first ? { kind: 'problems', problems: [first, ...others] } : { kind: 'compiled', rules };
+  return problems.length > 0 ? { kind: 'problems', problems } : { kind: 'compiled', rules };
 }
 
 /** The maximum length of a quoted expression, so that several fit into one condition message. */
 const MAX_QUOTED_LENGTH = 256;
 
-/** Formats a problem with its location, the expression, the cause and the remedy. */
-export function describeProblem(problem: RuleProblem): string {
-  const { list, index, rule, field, expression, message, column } = problem;
-  const location = `spec.dependencies.${list}[${index}] ("${rule}"), ${field}`;
-  if (expression === '') return `${location} ${message}`;
-  return `${location}: "${truncate(expression, MAX_QUOTED_LENGTH)}" ${message}${column === undefined ? '' : ` (at character ${column})`}`;
-}
-
 /** A rule as a user writes it, in `spec.dependencies.rules`. */
 export type UserRule = DRScenarioSpec['dependencies']['rules'][number];
 /** A rule as a user writes it, in `spec.dependencies.readiness`. */
 export type UserReadiness = DRScenarioSpec['dependencies']['readiness'][number];
-
-export interface CompiledText {
-  readonly text: string;
-  readonly expression: Expression;
-}
-
-export interface CompiledRule {
-  readonly name: string;
-  readonly match: CompiledText;
-  /** With 'object', the expression returns object names. With 'match', it is true for each dependent pair. */
-  readonly needs: CompiledText & { readonly by: 'object' | 'match' };
-  readonly optional: boolean;
-}
-
-export interface CompiledReadiness {
-  readonly name: string;
-  readonly match: CompiledText;
-  readonly ready: CompiledText;
-  readonly failed: CompiledText | undefined;
-}
 
 export const compileRules = (rules: readonly UserRule[]): Compiled<CompiledRule> =>
   compileAll('rules', rules, compileRule);
@@ -116,16 +65,54 @@ function compileRule({ name, optional, needs, ...rule }: UserRule): CompiledRule
   const by = needs.object === undefined ? 'match' : 'object';
   const text = needs[by];
   if (text === undefined || (by === 'object' && needs.match !== undefined))
-    throw new InvalidField({
-      field: 'needs',
-      expression: '',
-      message: 'must have exactly one of object and match',
-    });
+    throw new InvalidField('needs must have exactly one of object and match');
   return { name, match, needs: { by, ...compileText(`needs.${by}`, text) }, optional };
 }
 
 function compileText(field: string, text: string): CompiledText {
   const parsed = parseExpression(text, field === 'needs.match', field === 'needs.object' ? 'names' : 'bool');
-  if (parsed.kind === 'problem') throw new InvalidField({ field, expression: text, ...parsed.problem });
-  return { text, expression: parsed.expression };
+  if (parsed.kind === 'expression') return { text, expression: parsed.expression };
+  throw new InvalidField(`${field}: "${truncate(text, MAX_QUOTED_LENGTH)}" ${parsed.message}`);
+}
+
+export interface UserRules {
+  /** Compiled from `spec.dependencies.rules`. */
+  readonly needs: readonly CompiledRule[];
+  /** Compiled from `spec.dependencies.readiness`. */
+  readonly readiness: readonly CompiledReadiness[];
+}
+
+export const NO_RULES: UserRules = { needs: [], readiness: [] };
+
+/** An accepted spec contains an invalid rule, for example because an earlier version accepted it. */
+export class InvalidRulesError extends Error {
+  override readonly name = 'InvalidRulesError';
+  readonly code = 'InvalidRules';
+}
+
+/** Returns every problem in the rules of a spec. The list is empty if all are valid. */
+export function ruleProblems({ rules, readiness }: DRScenarioSpec['dependencies']): readonly string[] {
+  return [compileRules(rules), compileReadiness(readiness)].flatMap((compiled) =>
+    compiled.kind === 'problems' ? compiled.problems : [],
+  );
+}
+
+/**
+ * Compiles the rules of an accepted spec. They were validated when the spec was accepted.
+ * @throws InvalidRulesError naming every invalid rule and its problem
+ */
+export function compiledRules({ dependencies }: DRScenarioSpec): UserRules {
+  return {
+    needs: rulesOrThrow(compileRules(dependencies.rules)),
+    readiness: compiledReadiness(dependencies.readiness),
+  };
+}
+
+/** @throws InvalidRulesError */
+export const compiledReadiness = (rules: readonly UserReadiness[]): readonly CompiledReadiness[] =>
+  rulesOrThrow(compileReadiness(rules));
+
+function rulesOrThrow<Rule>(compiled: Compiled<Rule>): readonly Rule[] {
+  if (compiled.kind === 'compiled') return compiled.rules;
+  throw new InvalidRulesError(compiled.problems.join('; '));
 }

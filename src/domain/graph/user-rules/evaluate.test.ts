@@ -10,7 +10,7 @@ const UNBOUNDED = { evaluation: 1e9, rule: 1e9, total: 1e9, edges: 1e9 };
 
 function resultOf(text: string, object: object, gives: 'bool' | 'names' = 'bool'): unknown {
   const parsed = parseExpression(text, false, gives);
-  if (parsed.kind === 'problem') throw new Error(parsed.problem.message);
+  if (parsed.kind === 'problem') throw new Error(parsed.message);
   return evaluate(parsed.expression, { name: 'object', value: object }, new Meter(UNBOUNDED));
 }
 

@@ -4,6 +4,8 @@
  * unsupported feature reaches the evaluator.
  */
 
+import { isFields, textAt } from '../../../api/fields.ts';
+
 export type Macro = 'all' | 'exists' | 'exists_one' | 'filter' | 'map';
 export type Operator = '==' | '!=' | 'in' | '+' | '-' | '*' | '/' | '%' | '<' | '<=' | '>' | '>=';
 export type Literal = string | number | bigint | boolean | null;
@@ -50,34 +52,27 @@ export function conjuncts(expression: Expression): readonly Expression[] {
 }
 
 /** Whether a variable name occurs anywhere, even where a macro shadows it. */
-export function mentions(expression: Expression, name: string): boolean {
-  if (expression.op === 'variable') return expression.name === name;
-  return partsOf(expression).some((part) => mentions(part, name));
+export function mentions(part: unknown, name: string): boolean {
+  if (textAt(part, 'op') === 'variable') return textAt(part, 'name') === name;
+  return (isFields(part) || Array.isArray(part)) && Object.values(part).some((one) => mentions(one, name));
 }
 
-function partsOf(expression: Expression): readonly Expression[] {
-  switch (expression.op) {
-    case 'value':
-    case 'variable':
-      return [];
-    case 'field':
-    case 'has':
-    case 'not':
-    case 'negate':
-      return [expression.of];
-    case 'index':
-      return [expression.of, expression.at];
-    case 'list':
-      return expression.items;
-    case 'and':
-    case 'or':
-    case 'binary':
-      return [expression.left, expression.right];
-    case 'choice':
-      return [expression.condition, expression.whenTrue, expression.whenFalse];
-    case 'call':
-      return expression.args;
-    case 'macro':
-      return [expression.over, expression.body, ...(expression.condition ? [expression.condition] : [])];
-  }
+export interface CompiledText {
+  readonly text: string;
+  readonly expression: Expression;
+}
+
+export interface CompiledRule {
+  readonly name: string;
+  readonly match: CompiledText;
+  /** With 'object', the expression returns object names. With 'match', it is true for each dependent pair. */
+  readonly needs: CompiledText & { readonly by: 'object' | 'match' };
+  readonly optional: boolean;
+}
+
+export interface CompiledReadiness {
+  readonly name: string;
+  readonly match: CompiledText;
+  readonly ready: CompiledText;
+  readonly failed: CompiledText | undefined;
 }

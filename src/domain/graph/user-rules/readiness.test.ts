@@ -1,8 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { anObject } from '../../../../test/support/objects.ts';
 import type { KubeObject } from '../../../api/object.ts';
-import type { UserReadiness } from './compile.ts';
-import { compiledReadiness } from './compiled.ts';
+import { compiledReadiness, type UserReadiness } from './compile.ts';
 import { type Budget, DEFAULT_BUDGET } from './meter.ts';
 import { dryRunReadinessRules, readinessByRules } from './readiness.ts';
 

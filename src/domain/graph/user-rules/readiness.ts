@@ -3,11 +3,12 @@
  * rule that is too expensive or names a nonexistent field is reported before it is needed. During a restore, they
  * are evaluated on the live object.
  */
+
 import type { KubeObject } from '../../../api/object.ts';
 import { failed as hasFailed, ready as isReady, progressing } from '../readiness/verdict.ts';
 import type { Readiness } from '../types.ts';
-import type { CompiledReadiness, CompiledText } from './compile.ts';
 import { evaluate, type Scope } from './evaluate.ts';
+import type { CompiledReadiness, CompiledText } from './expression.ts';
 import { alwaysFails, matchesNothing, neverReady, overBudget, type RuleFinding } from './findings.ts';
 import { type Budget, DEFAULT_BUDGET, Meter, OverBudgetError } from './meter.ts';
 import { evaluateCached, Trials } from './trials.ts';

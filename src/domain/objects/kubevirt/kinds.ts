@@ -1,7 +1,7 @@
 /** The kinds of KubeVirt and its Containerized Data Importer (CDI), their owner relations, and a VM's run state. */
 
 import { arrayAt, at, textAt } from '../../../api/fields.ts';
-import { controllerOf, groupOf, type KubeObject, refKey } from '../../../api/object.ts';
+import { controllerOf, groupOf, type KubeObject } from '../../../api/object.ts';
 import type { Setting } from '../external-effects.ts';
 import { kindName } from '../kinds.ts';
 
@@ -19,10 +19,8 @@ export function controllerNamed(object: KubeObject, kind: string): string | unde
 }
 
 /** Returns the refKey of an object in the same namespace. @param kind with its group, such as {@link VM} */
-export function siblingKey({ metadata }: KubeObject, kind: string, name: string = metadata.name): string {
-  const [plain = '', ...group] = kind.split('.');
-  return refKey({ group: group.join('.'), kind: plain, namespace: metadata.namespace ?? '', name });
-}
+export const siblingKey = ({ metadata }: KubeObject, kind: string, name: string = metadata.name): string =>
+  `${kind}/${metadata.namespace ?? ''}/${name}`;
 
 /** The deprecated `spec.running` is the same as the strategies Always and Halted. */
 export const runStrategyOf = (vm: KubeObject): string =>

@@ -84,7 +84,7 @@ export const pointObject = z.object({
 });
 export type PointObject = z.infer<typeof pointObject>;
 
-const edge = z.object({
+export const edge = z.object({
   from: z.string(),
   to: z.string(),
   rule: z.string(),

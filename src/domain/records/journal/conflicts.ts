@@ -68,7 +68,6 @@ const MAX_LISTED_CONFLICTS = 3;
 const describeHeld = (key: string, namespace: string, target: string): string =>
   `not started: ${key} in ${target} belongs to another owner, and workloads restored in ${namespace} might use it. Restore into another namespace with namespaces in spec.replication.transforms or, if it is safe to use, list it in spec.leaveOut of another DRExecution`;
 
-const WORKLOADS: ReadonlySet<string> = new Set(WORKLOAD_KINDS);
 /** The spec fields in which custom resources commonly set their number of Pods. */
 const REPLICA_FIELDS: readonly string[] = ['replicas', 'instances', 'members'];
 
@@ -76,7 +75,7 @@ const REPLICA_FIELDS: readonly string[] = ['replicas', 'instances', 'members'];
 export function isServiceOrWorkload(object: KubeObject | undefined): boolean {
   if (object === undefined) return false;
   const kind = kindOf(object);
-  if (kind === 'Service' || WORKLOADS.has(kind) || podTemplatesOf(object).length > 0) return true;
+  if (kind === 'Service' || WORKLOAD_KINDS.includes(kind) || podTemplatesOf(object).length > 0) return true;
   return REPLICA_FIELDS.some((field) => numberAt(object, 'spec', field) !== undefined);
 }
 

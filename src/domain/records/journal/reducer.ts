@@ -221,26 +221,15 @@ const clip = (message: string): string => truncate(message, MAX_MESSAGE);
 
 /** Skips the dependants of failed steps. Steps are not sorted by dependency, so it repeats until nothing changes. */
 function skip(steps: Steps, now: Instant): Steps {
-  let current = steps;
-  for (;;) {
-    const lost = current.filter(isUnsuccessful);
-    const next = current.map((step) => {
-      const mayBeSkipped = step.phase === 'Pending' && !isInevitable(step);
-      const cause = mayBeSkipped ? needsOf(step, lost).at(0) : undefined;
-      return cause === undefined ? step : skipped(step, cause, now);
-    });
-    if (next.every((step, index) => step === current[index])) return current;
-    current = next;
-  }
+  const lost = steps.filter(isUnsuccessful);
+  const next = steps.map((step): StepStatus => {
+    const [cause] = step.phase === 'Pending' && !isInevitable(step) ? needsOf(step, lost) : [];
+    if (cause === undefined) return step;
+    const message = `not started: depends on ${cause.id}, which ${cause.phase === 'Failed' ? 'failed' : 'was skipped'}`;
+    return { ...step, phase: 'Skipped', finishedAt: toRfc3339(now), reason: 'DependencyNotMet', message };
+  });
+  return next.every((step, index) => step === steps[index]) ? steps : skip(next, now);
 }
-
-const skipped = (step: StepStatus, cause: StepStatus, now: Instant): StepStatus => ({
-  ...step,
-  phase: 'Skipped',
-  finishedAt: toRfc3339(now),
-  reason: 'DependencyNotMet',
-  message: `not started: depends on ${cause.id}, which ${cause.phase === 'Failed' ? 'failed' : 'was skipped'}`,
-});
 
 function start(steps: Steps, { isHoldingNames = false }: Request, now: Instant): Steps {
   const unfinished = steps.filter((step) => step.phase !== 'Succeeded' && !isWaived(step));

@@ -9,6 +9,7 @@ import { memoize } from '../../base/memoize.ts';
 import type { Instant } from '../../base/time.ts';
 import { hasEnded } from '../journal/ended.ts';
 import { moves } from '../journal/plan-kind.ts';
+import { OWNERSHIP_STATES } from './ownership-states.ts';
 import type { NamespacedName } from './replicator-subjects.ts';
 import { oriented, orientedRegions, reversalOf } from './reverse-replication.ts';
 
@@ -60,6 +61,10 @@ export interface ScenarioFacts {
 
 /** The spec in effect, or the written one until one is accepted. Reversed replication does not swap its regions. */
 export const specOf = ({ spec, status }: SpecAndStatus): DRScenarioSpec => status.acceptedSpec ?? spec;
+
+/** The spec in effect, in the current direction of replication. */
+export const orientedSpecOf = (scenario: SpecAndStatus): DRScenarioSpec =>
+  oriented(specOf(scenario), scenario.status.placement);
 
 /** Whether replication is reversed: from the recovery region to the primary region. */
 export const isReversed = (scenario: ScenarioObject): boolean =>
@@ -120,7 +125,7 @@ export const scenarioKeyOf = ({ namespace, name }: Pick<ScenarioObject, 'namespa
 
 /** Its namespaces, under their names in the region that it is replicated from. */
 export const currentNamespaces = (scenario: ScenarioObject): readonly string[] =>
-  oriented(specOf(scenario), scenario.status.placement).resources.namespaces;
+  orientedSpecOf(scenario).resources.namespaces;
 
 /** Whether it is an add-on of which the recovery region has its own installation. */
 export const isProvided = ({
@@ -128,3 +133,6 @@ export const isProvided = ({
 }: {
   readonly status: { readonly platform?: Pick<PlatformStatus, 'addOn'> | undefined };
 }): boolean => status.platform?.addOn === 'Provided';
+
+export const isRetired = ({ status: { ownership } }: ScenarioObject): boolean =>
+  ownership !== undefined && OWNERSHIP_STATES[ownership.state].isLeftOut;

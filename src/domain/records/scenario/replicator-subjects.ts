@@ -6,6 +6,7 @@ import {
   type ReplicatorSpec,
   type ReplicatorStatus,
 } from '../../../api/v1alpha1/dr-scenario-replicators.ts';
+import { ownerKey } from '../../objects/kinds.ts';
 
 export const replicatorsOf = ({ replication }: DRScenarioSpec): readonly ReplicatorSpec[] =>
   replication.replicators ?? [];
@@ -46,19 +47,12 @@ export function replicatorNamespace(
 export function replicatedMatcher(spec: DRScenarioSpec): (object: KubeObject) => boolean {
   const names = new Set(replicatorsOf(spec).map(({ name }) => name));
   if (names.size === 0) return () => false;
-  const clusters = new Set(replicatorsOf(spec).flatMap(({ cloudNativePG }) => cloudNativePG?.cluster ?? []));
+  const named = replicatorsOf(spec).flatMap(({ cloudNativePG }) => cloudNativePG?.cluster ?? []);
+  const clusters = new Set(named.map((name) => `Cluster.postgresql.cnpg.io/${name}`));
   return (object) => {
-    const { namespace, name, labels = {}, ownerReferences = [] } = object.metadata;
-    return (
-      names.has(labels[REPLICATOR_LABEL] ?? '') ||
-      (clusters.has(`${namespace}/${name}`) && objectKey(object).startsWith('Cluster.postgresql.cnpg.io/')) ||
-      ownerReferences.some(
-        (owner) =>
-          owner.kind === 'Cluster' &&
-          owner.apiVersion.startsWith('postgresql.cnpg.io/') &&
-          clusters.has(`${namespace}/${owner.name}`),
-      )
-    );
+    const { labels = {}, ownerReferences = [] } = object.metadata;
+    const keys = [objectKey(object), ...ownerReferences.map((owner) => ownerKey(object, owner))];
+    return names.has(labels[REPLICATOR_LABEL] ?? '') || keys.some((key) => clusters.has(key));
   };
 }
 

@@ -2,6 +2,7 @@
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { isSystemNamespace } from '../../graph/selection/cluster-supplied.ts';
 import { type Kind, kindMatcher } from '../../objects/kind-names.ts';
+import { parseKindName, RBAC_KINDS } from '../../objects/kinds.ts';
 
 type Resources = DRScenarioSpec['resources'];
 
@@ -9,15 +10,16 @@ const kindIn = (name: string): string => name.split('/')[0] ?? '';
 
 /** Common kinds that own no Pods, so excluding them does not change what a fence must cover. */
 const PODLESS_KINDS: readonly Kind[] = [
-  ...['ConfigMap', 'Secret', 'Service', 'ServiceAccount', 'Endpoints', 'ResourceQuota', 'LimitRange'].map(
-    (kind) => ({ group: '', kind }),
-  ),
-  ...['Ingress', 'NetworkPolicy'].map((kind) => ({ group: 'networking.k8s.io', kind })),
-  ...['Role', 'RoleBinding', 'ClusterRole', 'ClusterRoleBinding'].map((kind) => ({
-    group: 'rbac.authorization.k8s.io',
-    kind,
-  })),
-];
+  'ConfigMap',
+  'Secret',
+  'Service',
+  'ServiceAccount',
+  'Endpoints',
+  'ResourceQuota',
+  'LimitRange',
+]
+  .concat('Ingress.networking.k8s.io', 'NetworkPolicy.networking.k8s.io', RBAC_KINDS)
+  .map(parseKindName);
 
 const ownsNoPods = (kind: string): boolean => PODLESS_KINDS.some(kindMatcher([kind]));
 

@@ -111,6 +111,8 @@ interface End {
   readonly action: string;
 }
 
+const failure = (action: string): End => ({ outcome: 'Failed', verb: 'failed', action });
+
 const ENDS: Readonly<Record<string, End>> = {
   Succeeded: {
     outcome: 'Succeeded',
@@ -118,12 +120,9 @@ const ENDS: Readonly<Record<string, End>> = {
     action:
       'Its report lists any data loss. The Fenced and Protected conditions of the DRScenario show when the old region is fenced and the application is protected again.',
   },
-  Failed: {
-    outcome: 'Failed',
-    verb: 'failed',
-    action:
-      'Fix the reported problem, then run kubectl dr failover again. Resources that are already ready are kept.',
-  },
+  Failed: failure(
+    'Fix the reported problem, then run kubectl dr failover again. Resources that are already ready are kept.',
+  ),
   Refused: {
     outcome: 'Refused',
     verb: 'was refused',
@@ -133,29 +132,19 @@ const ENDS: Readonly<Record<string, End>> = {
 
 /** Describes a failed planned move. Unlike a failover, it cannot be continued by another execution. */
 function endOfPlanned({ conditions = [], steps = [], report }: Facts['status']): End {
-  const reason: DRExecutionReason = 'RolledBack';
-  if (!conditions.some((condition) => condition.reason === reason))
-    return {
-      outcome: 'Failed',
-      verb: 'failed',
-      action: 'It was not rolled back. Fix the reported problem in the region where the application is now.',
-    };
-  const reopen = steps.find((step) => step.kind === 'Reopen');
-  return reopen === undefined || reopen.phase === 'Succeeded'
-    ? {
-        outcome: 'RolledBack',
-        verb: 'was rolled back',
-        action:
-          report === undefined
-            ? 'The application stays in its original region, and no data was lost.'
-            : 'The application stays in its original region. Follow the warnings in the report of the execution.',
-      }
-    : {
-        outcome: 'Failed',
-        verb: 'failed',
-        action:
-          'The application may be down. Follow the instructions in the Fenced condition of the DRScenario.',
-      };
+  if (!conditions.some(({ reason }) => reason === ('RolledBack' satisfies DRExecutionReason)))
+    return failure(
+      'It was not rolled back. Fix the reported problem in the region where the application is now.',
+    );
+  if (steps.some(({ kind, phase }) => kind === 'Reopen' && phase !== 'Succeeded'))
+    return failure(
+      'The application may be down. Follow the instructions in the Fenced condition of the DRScenario.',
+    );
+  const action =
+    report === undefined
+      ? 'The application stays in its original region, and no data was lost.'
+      : 'The application stays in its original region. Follow the warnings in the report of the execution.';
+  return { outcome: 'RolledBack', verb: 'was rolled back', action };
 }
 
 function ended(facts: Facts): Content | undefined {

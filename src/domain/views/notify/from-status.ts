@@ -2,12 +2,12 @@
 
 import type { KubeObject } from '../../../api/object.ts';
 import { type DRScenarioStatus, drScenarioKind } from '../../../api/v1alpha1/dr-scenario.ts';
-import type { NotifyEvent } from '../../../api/v1alpha1/dr-scenario-notify.ts';
 import { parseResource } from '../../../api/v1alpha1/parse.ts';
 import type { DRScenarioReason } from '../../../api/v1alpha1/reasons/dr-scenario.ts';
-import { storedRegion, storedScenario } from '../../../api/v1alpha1/stored.ts';
+import type { RegionHealthStatus } from '../../../api/v1alpha1/region-health.ts';
+import { storedRegion, storedScenario, type Unparsed } from '../../../api/v1alpha1/stored.ts';
 import { findCondition } from '../../base/conditions.ts';
-import { elapsed, fromRfc3339, instant, parseDuration } from '../../base/time.ts';
+import { elapsed, fromRfc3339, instant, latestOf, parseDuration } from '../../base/time.ts';
 import { gatherScenarioFacts } from '../../records/scenario/facts.ts';
 import { observedProblem, SOURCE_LOST } from '../../records/scenario/observed-problems.ts';
 import { orientedRegions } from '../../records/scenario/reverse-replication.ts';
@@ -155,12 +155,12 @@ function subjectOf(scenario: KubeObject) {
   const { namespace = '', name, creationTimestamp } = scenario.metadata;
   const { spec, status: stored = {} } = storedScenario(scenario);
   const condition = (type: string) => {
-    const {
-      reason,
-      message = 'unknown',
-      lastTransitionTime: since = '',
-    } = findCondition(stored.conditions, type) ?? {};
-    return { reason, message, since };
+    const found = findCondition(stored.conditions, type);
+    return {
+      reason: found?.reason,
+      message: found?.message ?? 'unknown',
+      since: found?.lastTransitionTime ?? '',
+    };
   };
   const names = { name: `${namespace}/${name}`, target: `${name} -n ${namespace}` };
   return { ...names, ...orientedRegions(spec, stored.placement), spec, stored, condition, creationTimestamp };
@@ -172,81 +172,63 @@ export function notificationsOf(object: KubeObject): readonly StatusNotification
   return object.kind === 'DRExecution' ? executionNotifications(object) : [];
 }
 
-type RegionEvent = Extract<NotifyEvent, `Region${string}`>;
-
-export const regionNotifications = (region: KubeObject): readonly StatusNotification[] => [
-  ...verdictNotifications(region),
-  ...quorumLost(region),
-];
-
-function quorumLost(region: KubeObject): readonly StatusNotification[] {
-  const quorate = findCondition(storedRegion(region).status?.conditions, 'Quorate');
-  const { status, message, lastTransitionTime: since = '' } = quorate ?? {};
-  if (status !== 'False') return [];
+export function regionNotifications(region: KubeObject): readonly StatusNotification[] {
   const { name } = region.metadata;
-  return [
-    createNotification(region, {
-      event: 'QuorumLost',
-      since,
-      region: name,
-      summary: `Region ${name} has had no quorum of observers since ${since}: ${message}.`,
-      action:
-        'No failover starts automatically. Find the observers that cannot vote with: kubectl dr doctor. If the region is down, run: kubectl dr failover SCENARIO -n NAMESPACE',
-    }),
-  ];
+  const { status = {} } = storedRegion(region);
+  return [verdictOf(name, status), quorumLost(name, status)].flatMap((content) =>
+    content ? createNotification(region, { ...content, region: name }) : [],
+  );
+}
+
+function quorumLost(name: string, { conditions }: Unparsed<RegionHealthStatus>): Content | undefined {
+  const { status, message, lastTransitionTime: since = '' } = findCondition(conditions, 'Quorate') ?? {};
+  if (status !== 'False') return undefined;
+  return {
+    event: 'QuorumLost',
+    since,
+    summary: `Region ${name} has had no quorum of observers since ${since}: ${message}.`,
+    action:
+      'No failover starts automatically. Find the observers that cannot vote with: kubectl dr doctor. If the region is down, run: kubectl dr failover SCENARIO -n NAMESPACE',
+  };
 }
 
 /** Returns nothing while the region's state is unknown: losing visibility is neither a failure nor a recovery. */
-function verdictNotifications(region: KubeObject): readonly StatusNotification[] {
-  const { verdict, verdictSince, zonesFailed = 0, message = '' } = storedRegion(region).status ?? {};
-  const event = eventOf(verdict, zonesFailed);
-  if (event === undefined || verdictSince === undefined) return [];
-  const { name } = region.metadata;
-  const since = event === 'RegionFailing' ? latestZoneFailure(region, verdictSince) : verdictSince;
-  return [
-    createNotification(region, { event, since, region: name, ...textFor(event, region, since, message) }),
-  ];
-}
-
-function eventOf(verdict: string | undefined, zonesFailed: number): RegionEvent | undefined {
-  if (verdict === 'Failed') return 'RegionFailed';
-  if (zonesFailed > 0 && (verdict === 'Degraded' || verdict === 'Unreachable')) return 'RegionFailing';
-  return verdict === 'Healthy' || verdict === 'Degraded' ? 'RegionRecovered' : undefined;
-}
-
-/** Returns the time of the latest zone failure. The region may have been Degraded for days before it. */
-function latestZoneFailure(region: KubeObject, verdictSince: string): string {
-  const lost = (storedRegion(region).status?.zones ?? []).filter((zone) => zone.state === 'Failed');
-  return [verdictSince, ...lost.flatMap((zone) => zone.since ?? [])].toSorted().at(-1) ?? '';
-}
-
-function textFor(
-  event: RegionEvent,
-  region: KubeObject,
-  since: string,
-  message: string,
-): Pick<StatusNotification, 'summary' | 'action'> {
-  const { name } = region.metadata;
-  switch (event) {
-    case 'RegionFailing':
-      return {
-        summary: `Region ${name} has been failing since ${since}: ${message}.`,
-        action:
-          'If this continues, the region may be marked Failed and its scenarios may fail over. Make sure that an administrator is available.',
-      };
-    case 'RegionFailed': {
-      const begun = storedRegion(region).status?.failingSince ?? since;
-      return {
-        summary: `Region ${name} has failed. The failure began at ${begun}: ${message}.`,
-        action:
-          'Scenarios in Automatic mode fail over automatically. For each other scenario, create a DRExecution to fail over.',
-      };
-    }
-    case 'RegionRecovered':
-      return {
-        summary: `Region ${name} recovered at ${since}.`,
-        action:
-          'Applications that failed over stay in their recovery region. Antipode fences them in this region; keep its traffic blocked until their Fenced condition is True (split-brain risk).',
-      };
+function verdictOf(name: string, status: Unparsed<RegionHealthStatus>): Content | undefined {
+  const {
+    verdict,
+    verdictSince: since,
+    failingSince = since,
+    zones = [],
+    zonesFailed = 0,
+    message = '',
+  } = status;
+  if (since === undefined) return undefined;
+  if (verdict === 'Failed')
+    return {
+      event: 'RegionFailed',
+      since,
+      summary: `Region ${name} has failed. The failure began at ${failingSince}: ${message}.`,
+      action:
+        'Scenarios in Automatic mode fail over automatically. For each other scenario, create a DRExecution to fail over.',
+    };
+  if (zonesFailed > 0 && (verdict === 'Degraded' || verdict === 'Unreachable')) {
+    // The region may have been Degraded for days before the latest zone failure.
+    const lost = zones.filter(({ state }) => state === 'Failed').map((zone) => zone.since);
+    const latest = latestOf([since, ...lost]) ?? since;
+    return {
+      event: 'RegionFailing',
+      since: latest,
+      summary: `Region ${name} has been failing since ${latest}: ${message}.`,
+      action:
+        'If this continues, the region may be marked Failed and its scenarios may fail over. Make sure that an administrator is available.',
+    };
   }
+  if (verdict !== 'Healthy' && verdict !== 'Degraded') return undefined;
+  return {
+    event: 'RegionRecovered',
+    since,
+    summary: `Region ${name} recovered at ${since}.`,
+    action:
+      'Applications that failed over stay in their recovery region. Antipode fences them in this region; keep its traffic blocked until their Fenced condition is True (split-brain risk).',
+  };
 }

@@ -62,9 +62,7 @@ export function withoutReceiver(
 ): readonly OutboxEntry[] {
   return entries
     .map((entry) =>
-      ids.has(entry.news.id)
-        ? { ...entry, to: entry.to.filter((receiverKey) => receiverKey !== key) }
-        : entry,
+      ids.has(entry.news.id) ? { ...entry, to: entry.to.filter((one) => one !== key) } : entry,
     )
     .filter(({ to }) => to.length > 0);
 }

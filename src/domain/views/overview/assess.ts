@@ -3,14 +3,14 @@
  * notifications, Events and the console filter this list. Pure.
  */
 
+import { definedFields } from '../../../api/fields.ts';
 import type { Condition } from '../../../api/v1alpha1/common.ts';
 import { findCondition } from '../../base/conditions.ts';
 import { regionFactsOf } from '../../executions/admission/admission-facts.ts';
 import { type Gap, protectionGaps } from '../../executions/protection/verdict.ts';
 import { executionCause } from '../../records/journal/ended.ts';
-import type { ScenarioFacts } from '../../records/scenario/facts.ts';
+import { orientedSpecOf, type ScenarioFacts } from '../../records/scenario/facts.ts';
 import { isFormerCondition } from '../../records/scenario/observed-problems.ts';
-import { oriented } from '../../records/scenario/reverse-replication.ts';
 import { isPointUsable, isSummaryCondition } from '../../records/scenario/summary-conditions.ts';
 import type { Assessment, Finding, Problem, Severity, Urgency } from './assessment.ts';
 import { outageOf, roleBehind } from './outage.ts';
@@ -34,8 +34,8 @@ const BEING_DELETED: Gap = {
 
 /** A reader can know less than the operator, for example without access to regions, so it never improves on the phase. */
 export function gapsOf({ scenario, active, recovery, now }: ScenarioFacts): readonly Gap[] {
-  const { spec, status, isBeingDeleted } = scenario;
-  const accepted = oriented(status.acceptedSpec ?? spec, status.placement);
+  const { status, isBeingDeleted } = scenario;
+  const accepted = orientedSpecOf(scenario);
   const gaps = protectionGaps({
     spec: accepted,
     status,
@@ -89,13 +89,8 @@ export function problemsOf(facts: ScenarioFacts, gaps: readonly Gap[] = gapsOf(f
     )
     .map((condition) => {
       const row: Row = { severity: condition.status === 'False' ? 'Warning' : 'Info' };
-      return complete(
-        condition.reason,
-        row,
-        { why: condition.message, condition, explains: [condition.type] },
-        false,
-        facts,
-      );
+      const found = { why: condition.message, condition, explains: [condition.type] };
+      return complete(condition.reason, row, found, false, facts);
     });
   return [...listed, ...others];
 }
@@ -171,16 +166,9 @@ function complete(
 export function assess(facts: ScenarioFacts, problems: readonly Problem[] = problemsOf(facts)): Assessment {
   const first = problems.find(({ urgency, execution }) => urgency !== 'Fine' || execution !== undefined);
   if (first === undefined) return { urgency: 'Fine', state: 'Protected' };
-  const {
-    severity: _s,
-    notifies: _n,
-    subject: _p,
-    condition: _c,
-    isRisk: _r,
-    explains: _e,
-    ...assessment
-  } = first;
-  return assessment;
+  const { urgency, state, why, next, remedy, execution, awaitsDns, outage, reason, cause } = first;
+  const details = definedFields({ why, next, remedy, execution, awaitsDns, outage });
+  return { ...details, reason, urgency, state, cause };
 }
 
 /** Whether a condition reports one of the problems. */

@@ -34,11 +34,8 @@ export const activeRegionUnclear: Rule = (facts) => {
   if (isLost(active) && !isMoved(scenario)) return undefined;
   return {
     urgency: 'Act',
-    state: 'Active region unclear',
+    state: fenced.kind === 'Undecided' ? 'Active region unclear' : 'Down, active region fenced',
     notifies: fenced.kind === 'Undecided',
-    ...(fenced.kind === 'ActiveFenced' && {
-      state: 'Down, active region fenced',
-    }),
     why: fenced.message,
     next: fencingAdvice(scenario),
   };

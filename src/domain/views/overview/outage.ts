@@ -40,13 +40,9 @@ export function outageOf(facts: ScenarioFacts, role: RegionRole | undefined): st
 
 export const roleBehind = (cause = ''): RegionRole | undefined => FOLLOWS[cause];
 
-interface Line {
-  readonly recovery: string;
-  readonly outage?: string;
-}
-
 /** Whether a scenario's state is attributed to the outage of its recovery region. */
-export const isRecoveryOut = ({ outage, recovery }: Line): boolean => outage === recovery;
+export const isRecoveryOut = ({ outage, recovery }: { outage?: string; recovery: string }): boolean =>
+  outage === recovery;
 
 // Tells a region that is down from one that is back, and stays Failed only until `failure.recoverAfter` has passed.
 

@@ -12,11 +12,11 @@ import {
   directionOf,
   gatherScenarioFacts,
   type OverviewFacts,
+  orientedSpecOf,
   type ScenarioFacts,
   type ScenarioObject,
   scenarioKeyOf,
 } from '../../records/scenario/facts.ts';
-import { oriented } from '../../records/scenario/reverse-replication.ts';
 import { assess } from './assess.ts';
 import { type Assessment, URGENCIES } from './assessment.ts';
 import { type Figures, figuresOf, timeToDecide } from './figures.ts';
@@ -133,14 +133,14 @@ export interface VolumeLine extends Partial<VolumeStatus> {
  * The PVCs of a scenario as the CLI and the console show them.
  * During its first copy a PVC has a transfer and no status yet.
  */
-export function volumeLines({ spec, status }: ScenarioObject, line: ScenarioLine): readonly VolumeLine[] {
-  const { volumes = [], transfers = [], placement } = status;
+export function volumeLines(scenario: ScenarioObject, line: ScenarioLine): readonly VolumeLine[] {
+  const { volumes = [], transfers = [], noStandby } = scenario.status;
   const byClaim = new Map(volumes.map((volume) => [volume.claim, volume]));
   const claims = new Set([...volumes, ...transfers].map(({ claim }) => claim));
-  const effectiveSpec = oriented(status.acceptedSpec ?? spec, placement);
   return [...claims].map((claim) => {
     const volume = byClaim.get(claim);
-    const [unprotected] = volume === undefined ? [] : whyUnprotected(volume, effectiveSpec, status.noStandby);
+    const [unprotected] =
+      volume === undefined ? [] : whyUnprotected(volume, orientedSpecOf(scenario), noStandby);
     const message =
       unprotected?.reason === 'RestoreNotVerified' && isRecoveryOut(line)
         ? `its copy cannot be restored until ${line.recovery} is back`

@@ -8,9 +8,8 @@ import { manualStepWarnings } from '../../data/startup/manual-steps.ts';
 import { transformsChecksumOf } from '../../data/transforms/checksum.ts';
 import { pointFor } from '../../executions/admission/admit.ts';
 import { copiesIn } from '../../executions/protection/copies.ts';
-import { activeRegionOf, type ScenarioFacts, specOf } from '../../records/scenario/facts.ts';
+import { activeRegionOf, orientedSpecOf, type ScenarioFacts, specOf } from '../../records/scenario/facts.ts';
 import { describeFinding, failsRecovery } from '../../records/scenario/feasibility-finding.ts';
-import { oriented } from '../../records/scenario/reverse-replication.ts';
 import { gapsOf, risksOf } from './assess.ts';
 import { conditionOf, hasReason } from './assessment.ts';
 import { isDown } from './outage.ts';
@@ -126,8 +125,8 @@ function whyUnchecked(facts: ScenarioFacts): string | undefined {
 }
 
 function testEvidence(facts: ScenarioFacts, point: PointStatus): Prediction {
-  const { proven, placement } = facts.scenario.status;
-  const spec = oriented(specOf(facts.scenario), placement);
+  const { proven } = facts.scenario.status;
+  const spec = orientedSpecOf(facts.scenario);
   const condition = conditionOf(facts, 'Proven');
   if (hasReason(condition, 'ProofFailed'))
     return { outcome: 'Uncertain', basis: `its last DR test failed: ${condition?.message}` };

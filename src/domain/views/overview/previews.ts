@@ -28,11 +28,11 @@ import {
   activeRegionOf,
   directionOf,
   isMoved,
+  orientedSpecOf,
   type ScenarioFacts,
   specOf,
 } from '../../records/scenario/facts.ts';
 import { dependencyWarnings } from '../../records/scenario/order.ts';
-import { oriented } from '../../records/scenario/reverse-replication.ts';
 import { type Risk, risksOf } from './assess.ts';
 import { conditionOf } from './assessment.ts';
 import { lossWith } from './figures.ts';
@@ -49,8 +49,11 @@ export function visibleFacts(
   { scenario, active, recovery, running, failed, now }: ScenarioFacts,
   request: Request,
 ): AdmissionFacts {
-  const { acceptedSpec = scenario.spec } = scenario.status;
-  const status = { ...scenario.status, acceptedSpec, activeRegion: activeRegionOf(scenario) };
+  const status = {
+    ...scenario.status,
+    acceptedSpec: specOf(scenario),
+    activeRegion: activeRegionOf(scenario),
+  };
   const executions = [running, failed].filter((execution) => execution !== undefined);
   const known = scenarioFactsOf({ uid: scenario.uid, status }, executions, request);
   const region = (name: string | undefined) =>
@@ -103,8 +106,7 @@ export const gapWarnings = (facts: ScenarioFacts, ...shown: readonly Risk['kind'
 
 /** For a failover, since a planned move stops the Pods first. It names no PVC, so that a region says it once. */
 export function liveCopyWarnings({ scenario }: ScenarioFacts): readonly string[] {
-  const { volumes = [], placement } = scenario.status;
-  const pvcs = unreviewedLiveCopies(volumes, oriented(specOf(scenario), placement));
+  const pvcs = unreviewedLiveCopies(scenario.status.volumes ?? [], orientedSpecOf(scenario));
   if (pvcs.length === 0) return [];
   return [
     "PVCs are copied while in use (consistency None in the scenario's status.volumes), so a store such as Kafka or Elasticsearch may not open its data. Use snapshots or a held hook or, for plain files, name the namespace in mover.allowLiveCopy",
@@ -215,7 +217,7 @@ export function previewMove(
   const isInPrimary = from === spec.source.region;
   const to = (isInPrimary ? spec.recovery : spec.source).region;
   // The final capture copies every PVC that can be copied, also one whose last copy is old or damaged.
-  const { atRisk } = summarizePvcData(status, oriented(spec, status.placement));
+  const { atRisk } = summarizePvcData(status, orientedSpecOf(facts.scenario));
   const missing = missingVolumes(atRisk, status.uncopiedData);
   const loss = lossOf({ asOf: [], missing }, { endedAt: undefined, now: facts.now });
   const consequences = [

@@ -186,17 +186,11 @@ export const rpoExceeded: Rule = (facts) => {
   };
 };
 
-export const notFeasible: Rule = (facts) => {
+export function notFeasible(facts: ScenarioFacts): Partial<Finding> | undefined {
   const feasible = conditionOf(facts, 'Feasible');
-  if (feasible?.status !== 'False') return undefined;
-  const remedy = facts.scenario.status.feasibility?.findings[0]?.remedy ?? 'see status.feasibility';
-  return {
-    urgency: 'Broken',
-    state: 'Preflight checks failed',
-    why: feasible.message,
-    next: remedy,
-  };
-};
+  const next = facts.scenario.status.feasibility?.findings[0]?.remedy ?? 'see status.feasibility';
+  return feasible?.status === 'False' ? { why: feasible.message, next } : undefined;
+}
 
 export const testOrRestoreRunning: Rule = ({ running }) =>
   running &&
@@ -206,11 +200,11 @@ export const notTested: Rule = (facts) => {
   const { proven } = facts.scenario.status;
   const next = { next: 'run a DR test', remedy: 'Test' } as const;
   const condition = conditionOf(facts, 'Proven');
+  const never = { urgency: 'Look', state: 'Never tested', ...next } as const;
   if (proven !== undefined && hasReason(condition, 'NeverProven'))
-    return { urgency: 'Look', state: 'Never tested', why: condition?.message ?? '', ...next };
-  const at = fromRfc3339(proven?.at ?? '');
-  if (at === undefined)
-    return { urgency: 'Look', state: 'Never tested', why: 'no DR test has succeeded yet', ...next };
+    return { ...never, why: condition?.message ?? '' };
+  const at = fromRfc3339(proven?.at);
+  if (at === undefined) return { ...never, why: 'no DR test has succeeded yet' };
   const age = elapsed(at, facts.now);
   if (age <= MAX_DR_TEST_AGE && !hasReason(condition, 'ProofTooOld')) return undefined;
   return {

@@ -18,13 +18,13 @@ import {
   activeRegionOf,
   gatherScenarioFacts,
   isRejected,
+  orientedSpecOf,
   type RegionObject,
   type ScenarioObject,
   scenarioKeyOf,
   specOf,
 } from '../../records/scenario/facts.ts';
 import { replicatorsOf } from '../../records/scenario/replicator-subjects.ts';
-import { oriented } from '../../records/scenario/reverse-replication.ts';
 import { type Risk, risksOf } from '../overview/assess.ts';
 import { capturedPvcs } from '../region/member-predictions.ts';
 import type { PolicyObject } from '../region/plan.ts';
@@ -228,7 +228,7 @@ function pvcRefOf(pvc: string): ObjectRef {
 }
 
 function ofPvc(pvc: string, scenario: ScenarioObject, gaps: readonly Risk[] = []): Verdict {
-  const spec = oriented(specOf(scenario), scenario.status.placement);
+  const spec = orientedSpecOf(scenario);
   const ref = pvcRefOf(pvc);
   if (exclusionMatcher(spec.resources)(ref) || !isDataRequested(refKey(ref), spec.replication.volumes))
     return ignored('its scenario excludes it');

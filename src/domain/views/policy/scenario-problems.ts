@@ -4,13 +4,11 @@ import { alike } from '../../base/alike.ts';
 import { type ConditionUpdate, findCondition } from '../../base/conditions.ts';
 import { counted, firstFew } from '../../base/first-few.ts';
 import type { Instant } from '../../base/time.ts';
-import { gatherScenarioFacts, type ScenarioObject } from '../../records/scenario/facts.ts';
-import { OWNERSHIP_STATES } from '../../records/scenario/ownership-states.ts';
+import { gatherScenarioFacts, isRetired, type ScenarioObject } from '../../records/scenario/facts.ts';
 import { problemsOf } from '../overview/assess.ts';
 import { type Problem, URGENCIES } from '../overview/assessment.ts';
 
-const isInUse = ({ spec, status: { ownership } }: ScenarioObject): boolean =>
-  !spec.suspend && (ownership === undefined || !OWNERSHIP_STATES[ownership.state].isLeftOut);
+const isInUse = (scenario: ScenarioObject): boolean => !scenario.spec.suspend && !isRetired(scenario);
 
 const problemsIn = (scenario: ScenarioObject, now: Instant): readonly Problem[] =>
   problemsOf(gatherScenarioFacts(scenario, { now, regions: [], scenarios: [], executions: [] }));

@@ -18,6 +18,7 @@ import {
   activeRegionOf,
   currentNamespaces,
   isProvided,
+  isRetired,
   type ScenarioObject,
   scenarioKeyOf,
   specOf,
@@ -33,7 +34,6 @@ import {
   describeSince,
   type LeftOutScenario,
   type NotOwner,
-  OWNERSHIP_STATES,
 } from '../../records/scenario/ownership-states.ts';
 import type { NamespacedName } from '../../records/scenario/replicator-subjects.ts';
 import { isMovePhase } from '../../records/scenario/summary-conditions.ts';
@@ -99,9 +99,6 @@ export const namedExactly = (only: readonly string[] | undefined) => {
   return (scenario: NamespacedName): boolean =>
     names.has(scenarioKeyOf(scenario)) || names.has(scenario.name);
 };
-
-const isRetired = ({ status: { ownership } }: ScenarioObject): boolean =>
-  ownership !== undefined && OWNERSHIP_STATES[ownership.state].isLeftOut;
 
 function whyAddOnIsLeftOut({ kind }: GroupRequest, scenario: ScenarioObject): string | undefined {
   if (kind !== 'Failback' && isProvided(scenario)) {

@@ -17,7 +17,7 @@ const AZURE = { source: 'westeurope', recovery: 'northeurope' };
 
 function transformed(objects: readonly KubeObject[], transforms: readonly TransformSpec[]) {
   const compiled = compileTransforms(transforms, []);
-  if (compiled.kind !== 'compiled') throw new Error(compiled.problems[0].message);
+  if (compiled.kind !== 'compiled') throw new Error(compiled.problems[0]);
   return [...transformObjects(objects, compiled.transforms).outcomes.values()].map((outcome) => {
     if (outcome.kind !== 'transformed') throw new Error(JSON.stringify(outcome));
     return outcome.object;

@@ -6,6 +6,7 @@ import { arrayAt, at, parseJson, textAt, textsAt } from '../../../../api/fields.
 import { controllerOf, type KubeObject, objectKey } from '../../../../api/object.ts';
 import { boundedName } from '../../../../api/ownership.ts';
 import { type HookSpec, hooks as hooksSchema } from '../../../../api/v1alpha1/dr-scenario-volumes.ts';
+import { uniqueBy } from '../../../base/alike.ts';
 import { parseDuration } from '../../../base/time.ts';
 import { type Labels, labelsAt, matches, selectorAt } from '../../../objects/labels.ts';
 import { type Schedule, selectsNamespace } from './schedules.ts';
@@ -51,7 +52,7 @@ function commandsOf(pod: KubeObject, schedules: readonly Schedule[]) {
     }));
   });
   // Several Schedules often have the same hook.
-  return [...new Map(commands.map((one) => [JSON.stringify(one), one])).values()];
+  return uniqueBy(commands, (one) => JSON.stringify(one));
 }
 
 /** The selector of its workload, which outlasts upgrades, or else its own labels. */

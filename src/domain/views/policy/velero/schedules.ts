@@ -2,7 +2,7 @@
 import { at, type Fields, fieldsAt, textAt, textsAt } from '../../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../../api/object.ts';
 import { formatDuration, millis, minutes, parseDuration } from '../../../base/time.ts';
-import { matchesWildcard } from '../../../base/wildcard.ts';
+import { covers } from '../../../records/access/grant.ts';
 import { longestInterval } from './cron.ts';
 
 /** `template` is the spec of its Backups. */
@@ -29,12 +29,10 @@ const UNTRANSLATED: readonly (readonly [field: RegExp, instead: string])[] = [
 
 const includedBy = (filter: unknown): readonly string[] =>
   textsAt(filter, 'includedNamespaces').length > 0 ? textsAt(filter, 'includedNamespaces') : ['*'];
-const isIn = (patterns: readonly string[], name: string) =>
-  patterns.some((one) => matchesWildcard(one, name));
 
 /** @param filter the spec of a Backup or of one of its hooks */
 export const selectsNamespace = (filter: unknown, name: string): boolean =>
-  isIn(includedBy(filter), name) && !isIn(textsAt(filter, 'excludedNamespaces'), name);
+  covers(includedBy(filter), name) && !covers(textsAt(filter, 'excludedNamespaces'), name);
 
 /** @returns the Schedules that create backups, and how a policy differs from each */
 export function readSchedules(objects: readonly KubeObject[]) {
@@ -84,15 +82,15 @@ export function selectionOf(schedules: readonly Schedule[], applications: readon
     : 'no Schedule includes it';
   return {
     selected,
-    ignore: unselected.filter((name) => isIn(wildcards, name)),
+    ignore: unselected.filter((name) => covers(wildcards, name)),
     settings: {
-      include: [...wildcards, ...selected.filter((name) => !isIn(wildcards, name))],
+      include: [...wildcards, ...selected.filter((name) => !covers(wildcards, name))],
       tiers: [...named, { name: 'standard', objectives: objectives(commonRpo) }],
       retention: retentionOf(schedules),
     },
     differences: [
       ...unselected
-        .filter((name) => !isIn(wildcards, name))
+        .filter((name) => !covers(wildcards, name))
         .map((name) => `${name}: ${cause}. To protect it, add it to namespaces.include`),
       ...patterns
         .filter((one) => !wildcards.includes(one) && !selected.includes(one))

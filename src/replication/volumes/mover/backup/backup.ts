@@ -3,6 +3,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { textAt } from '../../../../api/fields.ts';
 import { objectKey } from '../../../../api/object.ts';
+import { isWithin } from '../../../../domain/base/paths.ts';
 import { between, fromRfc3339, type Instant, minutes, toRfc3339 } from '../../../../domain/base/time.ts';
 import { withOverlay } from '../../../../domain/data/databases/online-backup.ts';
 import { trackingPeriodOf, wasNeverCompared } from '../../../../domain/data/mover/block-copy.ts';
@@ -335,7 +336,7 @@ export function fileOperation(request: FileRequest, now: Instant) {
       hasNewInodes: clone?.properties.clone === 'FileCopy',
       sqlite: sqlite && {
         ...sqlite,
-        paths: sqlite.paths.filter((path) => !exclude.some((one) => `${path}/`.startsWith(`${one}/`))),
+        paths: sqlite.paths.filter((path) => !isWithin(path, exclude)),
       },
     };
   return {
