@@ -51,6 +51,12 @@ export const SAFEGUARDS: Record<string, Safeguard> = {
     description: 'Keeping clients away from members that have not joined',
     edits: [{ file: 'src/recovery/startup/hold-clients.ts', from: 'primaries.length !== 1', to: 'true' }],
   },
+  'join-at-end': {
+    description: 'Joining the members whose clients an ending execution still holds',
+    edits: [
+      { file: 'src/controllers/dr-execution/running/end-holds.ts', from: 'point === undefined', to: 'true' },
+    ],
+  },
   'operated-first': {
     description: "Restoring an operator's resources before its leftover workloads are unfenced",
     edits: [

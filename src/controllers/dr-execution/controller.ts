@@ -63,11 +63,11 @@ import { runningKind } from './kinds/kinds.ts';
 import { removeMoveFinalizer } from './move/finalizers.ts';
 import { openIfPrompt } from './open-point.ts';
 import { isWatched } from './running/act.ts';
+import { endHolds } from './running/end-holds.ts';
 import { type Journal, runSteps } from './running/run-steps.ts';
 import { isPaused } from './running/running-status.ts';
 import { type ScenarioReader, scenarioOf } from './scenario-of.ts';
 import { publish } from './status.ts';
-import { endHolds } from './steps/startup.ts';
 
 const REQUEUE_NOW = after(millis(0));
 const REQUEUE_SOON = after(millis(500));
@@ -254,13 +254,14 @@ async function conclude(
   const { plan } = world;
   // After a restart, an execution can end without another step that needs the point.
   if (cache.point.read.underWay === undefined) await openIfPrompt(world, cache, deps, signal);
-  const lifted = await endHolds({ world: { ...world, steps }, cache, deps }, signal);
+  const { notes: lifted = [], ...loss } = await endHolds({ world: { ...world, steps }, cache, deps }, signal);
   // Read the verdict again: a source that failed just before the execution started has been marked Failed by now.
   const source = await regionFacts(plan.sourceRegion, deps.objective, signal);
   const concluded = await runningKind(world).conclude?.({ ...world, steps }, cache, deps, signal);
   const { notes = [], network = [] } = findings;
   const dataNotes = [...notes, ...lifted, ...(concluded?.warnings ?? [])];
-  return { notes: concluded?.notes ?? [], dataNotes, claims: pvcDataStates(findings), network, source };
+  const claims = pvcDataStates(findings);
+  return { notes: concluded?.notes ?? [], dataNotes, claims, network, source, ...loss };
 }
 
 /** Keeps the journal in memory if its changes can wait for a later write. @returns false if it must be published */

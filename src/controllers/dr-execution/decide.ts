@@ -109,7 +109,10 @@ export function startedStatus(
   };
 }
 
-export type Observed = Pick<ReportFacts, 'claims' | 'dataNotes' | 'network' | 'notes' | 'source'>;
+export type Observed = Pick<
+  ReportFacts,
+  'claims' | 'dataNotes' | 'mayLackWrites' | 'network' | 'notes' | 'source'
+>;
 
 /**
  * @param manifest needed only at the end; undefined if the point can no longer be read

@@ -5,7 +5,7 @@
  */
 import { arrayAt, textAt } from '../../api/fields.ts';
 import { type KubeObject, mainOwnerOf, objectKey } from '../../api/object.ts';
-import { seconds } from '../../domain/base/time.ts';
+import { type Millis, millis, seconds } from '../../domain/base/time.ts';
 import { parseHealth } from '../../domain/data/databases/health.ts';
 import { rankPrimaries } from '../../domain/data/databases/leader.ts';
 import { type Member, membersToJoin } from '../../domain/data/startup/members.ts';
@@ -23,7 +23,8 @@ import {
 import { admitClients, holdOn } from './hold-clients.ts';
 
 /** How long clients wait for the next member. One that cannot start must not keep the database down. */
-const MAX_STALL = seconds(60);
+export const maxStall = ({ stepTimeout }: StartContext): Millis =>
+  millis(Math.min(seconds(60), stepTimeout / 4));
 
 /**
  * Idempotent. Admits the clients once all members have joined. The step `verify` reports members that stay apart.
@@ -47,7 +48,7 @@ export async function followPrimary(
   if (hold === undefined) return [];
   const key = objectKey(set);
   const isComplete = running.length === expected.length && context.memory.has(event);
-  const limit = Math.min(MAX_STALL, context.stepTimeout / 4);
+  const limit = maxStall(context);
   if (!isProduction && !isComplete && timeSince(`running ${key} ${running.length}`, context) < limit)
     return [{ message: `${key} admits clients once its ${expected.length} members have joined` }];
   await admitClients(hold, context.cluster, signal);

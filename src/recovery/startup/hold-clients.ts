@@ -86,11 +86,19 @@ export async function admitClients(hold: KubeObject, cluster: Cluster, signal: A
   if (emptied.kind !== 'done' && expired.kind !== 'done') throw emptied.error;
 }
 
-/** Ends the holds that an execution has left in effect. @returns a warning for each. @throws KubeError */
-export async function liftHolds(uid: string, cluster: Cluster, signal: AbortSignal): Promise<string[]> {
+/** Lists the holds of an execution that are still in effect. @throws KubeError */
+export async function holdsOf(uid: string, cluster: Cluster, signal: AbortSignal): Promise<KubeObject[]> {
   const labelSelector = `${HELD_BY_LABEL}=${uid}`;
   const { items } = await cluster.list(NETWORK_POLICIES, { labelSelector }, signal);
-  const holds = items.filter((one) => fieldsAt(one, 'spec', 'podSelector', 'matchLabels') === undefined);
+  return items.filter((one) => fieldsAt(one, 'spec', 'podSelector', 'matchLabels') === undefined);
+}
+
+export const isHoldOf = (set: KubeObject, { metadata }: KubeObject): boolean =>
+  metadata.namespace === holdOf(set).namespace && metadata.name === holdOf(set).name;
+
+/** Ends the holds that an execution has left in effect. @returns a warning for each. @throws KubeError */
+export async function liftHolds(uid: string, cluster: Cluster, signal: AbortSignal): Promise<string[]> {
+  const holds = await holdsOf(uid, cluster, signal);
   for (const hold of holds) await admitClients(hold, cluster, signal);
   return holds.map(
     (hold) =>

@@ -13,6 +13,7 @@ import { Refusal } from '../kubernetes/objects.ts';
 import { ADD_ON, hasAddOn, installAddOn } from '../world/add-on.ts';
 import { installDuties } from '../world/add-on-duties.ts';
 import { TEAM_OF } from '../world/applications.ts';
+import { PRIMARY } from '../world/database.ts';
 import { WRITE_FAULTS } from '../world/faults.ts';
 import { ADMIN_NAMESPACE, addOnScenarioSpec, install } from '../world/installation.ts';
 import { narrate } from '../world/narration.ts';
@@ -127,6 +128,15 @@ const DIRECTIVES: Readonly<Record<string, Directive>> = {
         ({ kind, phase }) => (kind === 'Clear' || kind === 'Restore') && phase === 'Running',
       ) === true;
     await world.until(150, () => executions(world).some(isRestoring), 0.05);
+  },
+  /** The clients of `login` are held in the second region, and its members have begun to start. */
+  'until-joining': async (world) => {
+    const { api } = world.regions[1];
+    const isJoining = (): boolean =>
+      api.get('Job', 'login', 'antipode-joining-web') !== undefined &&
+      api.get('Pod', 'login', PRIMARY) !== undefined;
+    await world.until(200, isJoining, 0.05);
+    if (!isJoining()) throw new Error('"until-joining" did not happen: adapt the steps');
   },
   /** For a stored sequence whose previous command may be refused in other runs. */
   'expect-success': (world, _, previous) =>

@@ -4,7 +4,7 @@ import { type KubeObject, objectKey } from '../../../api/object.ts';
 import type { MovePlan, Placement } from '../../../api/v1alpha1/placement.ts';
 import { firstFew } from '../../../domain/base/first-few.ts';
 import { minutes } from '../../../domain/base/time.ts';
-import { canFollow, expectedPods, memberCopies, membersIn } from '../../../domain/data/startup/members.ts';
+import { canFollow, expectedPods, membersIn } from '../../../domain/data/startup/members.ts';
 import { isPlaceholder } from '../../../domain/data/startup/placeholder.ts';
 import { holdsBackPods } from '../../../domain/data/workloads/joint-start.ts';
 import { placementAt, type Stage } from '../../../domain/executions/fencing/epochs.ts';
@@ -31,7 +31,7 @@ import { regionFacts } from '../gather.ts';
 import { openIfPrompt } from '../open-point.ts';
 import { fillWhileWaiting } from './early-fill.ts';
 import { whileSourceAnswers } from './optional-source.ts';
-import { behindAtStop } from './replica-sets.ts';
+import { copiesAtStop } from './replica-sets.ts';
 import { finishAll, prepareAll, startContext, warnUnfinished, withUnfinished } from './startup.ts';
 import { dataSettingsOf, type StepActions, type StepContext } from './step.ts';
 
@@ -153,9 +153,7 @@ const restartApplication: FenceStep['work'] = async (fence, context, signal) => 
   const withCopies = async (sets: readonly KubeObject[]): Promise<StartContext> => {
     if (!sets.some((set) => membersIn(expectedPods(set), start).some(canFollow))) return start;
     const volumes = (await openIfPrompt(world, context.cache, deps, signal))?.captured.volumes;
-    const behind = behindAtStop(volumes, context);
-    const copies = memberCopies(volumes).map((copy) => ({ ...copy, isBehind: behind.includes(copy.claim) }));
-    return { ...start, copies };
+    return { ...start, copies: copiesAtStop(volumes, context) };
   };
   if (!start.memory.has('unfenced')) {
     await keepPrimaries({ stopped: await own(PVCS) }, { ...start, isOverdue: age >= limit }, signal);

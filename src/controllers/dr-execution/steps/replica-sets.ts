@@ -18,6 +18,7 @@ import { commandFor, profilesOf } from '../../../domain/data/databases/profiles.
 import { podOfDatabase } from '../../../domain/data/databases/recognise.ts';
 import { databasesIn } from '../../../domain/data/databases/test-coverage.ts';
 import { owningCustomResource } from '../../../domain/data/operators/operator-managed.ts';
+import { type MemberCopy, memberCopies } from '../../../domain/data/startup/members.ts';
 import { SKIP_PREFLIGHT_HINT } from '../../../domain/executions/admission/move-obstacle.ts';
 import type { PointVolume } from '../../../domain/objects/point-format/point.ts';
 import type { Observation } from '../../../domain/records/journal/reducer.ts';
@@ -54,7 +55,8 @@ export function checkOf(result: ScriptResult, source: Recorded): MemberCheck {
     : { kind: 'unreachable', problem };
 }
 
-const profilesIn = ({ world }: StepContext) => profilesOf(world.acceptedSpec.replication.databases);
+const profilesIn = ({ world }: Pick<StepContext, 'world'>) =>
+  profilesOf(world.acceptedSpec.replication.databases);
 
 /** Returns the members that answer in the source, each with a function that runs its script `drain`. @throws KubeError */
 async function checkInSource(
@@ -146,19 +148,28 @@ export async function drainPrimaries(
 }
 
 /** Returns the source's PVCs of the members that may have lacked writes when this execution stopped them. */
-export const behindAtStop = (volumes: readonly PointVolume[] | undefined, context: StepContext) =>
+const behindAtStop = (volumes: readonly PointVolume[] | undefined, context: Pick<StepContext, 'world'>) =>
   membersBehind(
     replicaSetsIn(volumes, profilesIn(context)),
     context.world.execution.status.findings?.completeMembers ?? [],
   );
 
 /** The same for the restored PVCs. Without a final capture, the age of the recovery point covers the difference. */
-export const restoredBehind = (context: StepContext & Pick<RestoreContext, 'point'>): readonly string[] =>
+export const restoredBehind = (context: Pick<RestoreContext, 'world' | 'point'>): readonly string[] =>
   hasSucceeded(context.world.steps, 'Close') && hasSucceeded(context.world.steps, 'Capture')
     ? behindAtStop(context.point.captured.volumes, context).map(
         renamedBy(context.world.plan.transforms ?? []),
       )
     : [];
+
+/** The members of the source in a rollback, of which some may have stopped behind their primary. */
+export function copiesAtStop(
+  volumes: readonly PointVolume[] | undefined,
+  context: Pick<StepContext, 'world'>,
+): MemberCopy[] {
+  const behind = behindAtStop(volumes, context);
+  return memberCopies(volumes).map((copy) => ({ ...copy, isBehind: behind.includes(copy.claim) }));
+}
 
 /** Withdraws the claim that the move has lost nothing. */
 function recordDoubts(doubts: readonly string[], { record }: StepContext): void {

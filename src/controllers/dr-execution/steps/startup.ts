@@ -2,7 +2,7 @@
 
 import { groupOf, type KubeObject, objectKey } from '../../../api/object.ts';
 import { RECOVERY_POINT_ANNOTATION } from '../../../api/ownership.ts';
-import { fromRfc3339, instant, minutes, seconds } from '../../../domain/base/time.ts';
+import { fromRfc3339, instant, minutes } from '../../../domain/base/time.ts';
 import { profilesOf } from '../../../domain/data/databases/profiles.ts';
 import {
   electsItself,
@@ -18,19 +18,18 @@ import { objectsOfUnit } from '../../../domain/objects/point-format/point.ts';
 import { stepTimeoutOf } from '../../../domain/records/journal/pacing.ts';
 import { hasTrait, isRestore, kindOf } from '../../../domain/records/journal/plan-kind.ts';
 import type { Observation } from '../../../domain/records/journal/reducer.ts';
-import { hasBegun, hasSucceeded } from '../../../domain/records/journal/rollback.ts';
+import { hasSucceeded } from '../../../domain/records/journal/rollback.ts';
 import { finishStart, runStartHooks, type Unfinished } from '../../../recovery/startup/after-start.ts';
 import { clustersIn, type Preparation, prepareMembers } from '../../../recovery/startup/before-start.ts';
 import { type StartContext, type StartMemory, timeSince } from '../../../recovery/startup/context.ts';
 import { followPrimary } from '../../../recovery/startup/follow-primary.ts';
-import { holdClients, liftHolds } from '../../../recovery/startup/hold-clients.ts';
+import { holdClients } from '../../../recovery/startup/hold-clients.ts';
 import { resetElection } from '../../../recovery/startup/reset-election.ts';
 import type { OpenPoint } from '../../../replication/engine.ts';
 import { isDrTestPoint } from '../../../replication/points/dr-test-point.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { listIn } from '../../../system/kube/requests.ts';
 import { PODS } from '../../../system/kube/resource-types.ts';
-import { answerWithin } from '../../optional-read.ts';
 import { endWatches, stepState } from '../cache.ts';
 import { hooksIn, hooksWithoutUnit } from './after-restore.ts';
 import type { RestoreContext } from './in-region.ts';
@@ -43,8 +42,10 @@ import { attendToWorkload } from './unready-workload.ts';
 const MAX_OPTIONAL_WAIT = minutes(30);
 const MAX_CLOCK_SKEW = minutes(5);
 
+export type StartingStep = Omit<StepContext, 'readerFor' | 'age'>;
+
 export function startContext(
-  { step, world, cache, deps, record }: StepContext,
+  { step, world, cache, deps, record }: StartingStep,
   cluster: Cluster,
   copies: readonly MemberCopy[],
 ): StartContext {
@@ -129,7 +130,7 @@ export function withUnfinished(
   return { kind: 'waiting', message: joinMessages(messages), isManual: true };
 }
 
-export function unitStart(context: RestoreContext): StartContext {
+export function unitStart(context: StartingStep & Pick<RestoreContext, 'point' | 'target'>): StartContext {
   const { point, world, target } = context;
   // A PVC whose copy was damaged has older data than the point records.
   const older = new Set(
@@ -238,23 +239,4 @@ export async function finishUnit(
   // A watch would wake the step only when all Pods are ready.
   if (unfinished.length > 0) endWatches(stepState(context.cache, context.step));
   return withUnfinished(readiness, unfinished, context, start);
-}
-
-/** Admits the clients that a cancelled, skipped or failed step still holds. @returns warnings for the report */
-export async function endHolds(
-  { world: { plan, steps, execution }, cache, deps }: Pick<StepContext, 'world' | 'cache' | 'deps'>,
-  signal: AbortSignal,
-): Promise<readonly string[]> {
-  const { opened } = cache.point;
-  const hasNone = opened !== undefined && memberCopies(opened.captured.volumes).length < 2;
-  const access = deps.clusters.region(hasBegun(steps, 'Reopen') ? plan.sourceRegion : plan.recoveryRegion);
-  const mayHold = (['Clear', 'Restore', 'Start', 'Reopen'] as const).some((kind) => hasBegun(steps, kind));
-  if (hasNone || !mayHold || kindOf(plan) === 'Test' || access.kind === 'unavailable') return [];
-  const lift = (bounded: AbortSignal) =>
-    liftHolds(execution.object.metadata.uid ?? '', access.cluster, bounded);
-  // A hold also expires, so a region that does not answer must not keep the execution from ending.
-  const answer = await answerWithin(deps.clock, seconds(5), signal, lift);
-  if (answer.kind === 'answered') return answer.value;
-  deps.log.warn({ execution: execution.name, error: answer.problem }, 'could not check for held clients');
-  return [];
 }
