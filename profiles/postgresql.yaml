@@ -20,6 +20,23 @@ beforeStart: |
   timeline=$(ls pg_wal/ | sed -nE 's/^([0-9A-F]{8})[0-9A-F]{16}$/\1/p' | LC_ALL=C sort | tail -n 1)
   if [ -e standby.signal ] || [ -e recovery.conf ]; then primary=0; else primary=1; fi
   [ -z "$timeline" ] || echo "position $((0x$timeline * 2 + primary))"
+# The operator's programs and certificates are missing, and no other server may be contacted. A standby stays one, and
+# replays the WAL that it has. Clients may require TLS, so the server gets a certificate of its own if it can.
+standalone: |
+  data=$(printf '%s\n' "$PATHS" | head -n 1)
+  version=$(cat "$data/PG_VERSION")
+  PATH=$PATH:/usr/lib/postgresql/$version/bin:/usr/pgsql-$version/bin
+  own=$(mktemp -d /dev/shm/antipode.XXXXXX)
+  sockets=$own ssl=off
+  case ${PGHOST:-} in /*) ! mkdir -p "$PGHOST" || sockets=$PGHOST ;; esac
+  if openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=antipode -keyout "$own/key" -out "$own/crt" 2>/dev/null; then ssl=on; fi
+  # The kubelet adds permissions for fsGroup, which the server refuses.
+  [ ! -O "$data" ] || chmod 700 "$data"
+  rm -f "$data/postmaster.pid"
+  exec postgres -D "$data" -k "$sockets" -c logging_collector=off -c log_destination=stderr \
+    -c ssl=$ssl -c ssl_cert_file="$own/crt" -c ssl_key_file="$own/key" -c ssl_ca_file= -c ssl_crl_file= \
+    -c archive_mode=off -c restore_command= -c archive_cleanup_command= -c primary_conninfo= \
+    -c synchronous_standby_names= -c max_logical_replication_workers=0
 setup: |
   program psql >/dev/null
   unset PGHOSTADDR PGSERVICE PGTARGETSESSIONATTRS

@@ -1,6 +1,8 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, readdirSync } from 'node:fs';
 import { assert, expect, test } from 'vitest';
+import { builtIn } from '../../src/domain/data/databases/profiles.ts';
+import { standaloneCommand } from '../../src/domain/executions/dr-test/standalone-pod.ts';
 import { fingerprintOf } from '../../src/mover-pod/fingerprint.ts';
 import type { OnlinePart } from '../../src/replication/databases/online-backup.ts';
 import { startPatroni } from './engines/patroni.ts';
@@ -154,6 +156,53 @@ test('a backup gives way to a checkpoint between snapshots, a filling disk and a
 const standby = server({
   name: 'db-1',
   create: 'PGPASSWORD=s3cret pg_basebackup -h db-0 -U postgres -D $PGDATA -RNc fast',
+});
+
+/** An operator's settings name programs, certificates and folders that only its own Pods have. */
+const OPERATOR_SETTINGS = `cat >>$PGDATA/postgresql.conf <<'END'
+ssl = on
+ssl_cert_file = '/controller/server.crt'
+ssl_key_file = '/controller/server.key'
+ssl_ca_file = '/controller/ca.crt'
+unix_socket_directories = '/controller/run'
+listen_addresses = '*'
+logging_collector = on
+log_destination = csvlog
+log_directory = '/controller/log'
+archive_mode = always
+archive_command = '/controller/manager wal-archive %p'
+restore_command = '/controller/manager wal-restore %f %p'
+synchronous_standby_names = 'ANY 1 ("db-1")'
+END
+echo 'hostssl replication streaming_replica all cert' >>$PGDATA/pg_hba.conf
+chmod 2770 $PGDATA`;
+
+test.each([
+  ['Snapshot', {}],
+  ['Files', { '/stubs/openssl': 'exit 1' }],
+] as const)("an operator's members run on their own, and have their data: %s", async (mode, files) => {
+  await using site = await Site.create();
+  const primary = await site.start(server());
+  await primary.run(psql(ROWS));
+  const replica = await site.start(standby);
+  const { copies } = await capture([primary, replica], { mode });
+  const words = standaloneCommand(builtIn('postgresql')?.standalone ?? '', ['/data/pg']);
+  const command = `${OPERATOR_SETTINGS}\nPATH=/stubs:$PATH exec ${words.map((word) => `'${word.replaceAll("'", `'\\''`)}'`).join(' ')}`;
+  const start = (index: number) =>
+    site.start({ ...server({ name: `copy-${index}` }), command, files, volumes: copies[index] });
+  const [first, second] = [await start(0), await start(1)];
+
+  for (const copy of [first, second]) {
+    expect((await script(copy, 'postgresql', 'fingerprint')).lines).toContain(
+      '1000 table postgres.public.busy',
+    );
+    expect(await script(copy, 'postgresql', 'check')).toMatchObject({ ok: true });
+  }
+  expect(await script(first, 'postgresql', 'health')).toMatchObject({ ok: true });
+  expect(await first.run(psql('DELETE FROM busy; SHOW ssl'))).toBe(mode === 'Snapshot' ? 'on' : 'off');
+  expect(await second.run(psql('SELECT pg_is_in_recovery(), count(*) FROM pg_stat_wal_receiver'))).toBe(
+    't|0',
+  );
 });
 
 test('a standby that is ahead of its primary is not healthy', async () => {

@@ -182,8 +182,15 @@ test('the smallest scenarios protect them', { timeout }, async () => {
 test('their DR tests pass, and leave nothing', { timeout }, async () => {
   await region('test eu-west');
 
-  const failures = await forEach(async ({ namespaces }) => {
+  const failures = await forEach(async ({ namespaces, testedInstances }) => {
     for (const name of namespaces) expect.soft((await newest('Test', name)).phase, name).toBe('Succeeded');
+    if (testedInstances === undefined) return;
+    expect((await newest('Test', namespaces[0])).conditions).toContainEqual(
+      expect.objectContaining({
+        reason: 'Proven',
+        message: expect.stringContaining(`the data of ${testedInstances} database instances was read`),
+      }),
+    );
   });
   expect.soft(failures).toEqual([]);
   expect(await site.run('kubectl --context eu-north get ns -o name')).not.toMatch(/drill-/);

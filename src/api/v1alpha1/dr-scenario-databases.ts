@@ -61,6 +61,7 @@ export const databaseProfile = z.object({
     .describe(
       'After a restore, the members of a StatefulSet start in order unless one stays unready for this long. Default: they start together.',
     ),
+  standalone: script.describe('Runs the server in a DR test if its Pod needs an operator, without `setup`.'),
   fingerprint: script.describe(
     'Prints a line `SIZE NAME` for each table, queue or other item. A DR test compares them with the source. It fails if an item is missing or has less than half its size. At most 200 items are compared, and those smaller than 10 may shrink. The names can appear in reports.',
   ),

@@ -116,7 +116,8 @@ export async function openPoint(
   const { access } = source.points;
   // A Restore writes to the active region, which need not be the spec's recovery region.
   const stored = { ...reading.value, access: access && { ...access, target: plan.recoveryRegion } };
-  const wanted = pointToRestore(stored, exclusions, transforms, plan.drill);
+  const drTest = plan.drill && { ...plan.drill, databases: world.acceptedSpec.replication.databases };
+  const wanted = pointToRestore(stored, exclusions, transforms, drTest);
   assertStillPermitted(wanted, world);
   const there = plan.move?.reversed && plan.move.departure?.transforms;
   const { point, conflicts } =

@@ -4,7 +4,9 @@
  */
 
 import { type KubeObject, objectKey, ownerKeys, parseRefKey } from '../../api/object.ts';
+import type { DatabasesSpec } from '../../api/v1alpha1/dr-scenario-databases.ts';
 import type { TransformSpec } from '../../api/v1alpha1/dr-scenario-transforms.ts';
+import { profilesOf } from '../../domain/data/databases/profiles.ts';
 import { backendKey } from '../../domain/data/readiness-baseline/endpoints.ts';
 import { renamedKey } from '../../domain/data/transforms/namespaces.ts';
 import { namespacesOf } from '../../domain/data/transforms/test-namespaces.ts';
@@ -59,7 +61,9 @@ export type DrTestPointOptions = Pick<
   DrTest,
   'id' | 'namespaces' | 'customResources' | 'copyFromNamespace' | 'guard' | 'peers' | 'allowEgress'
 > &
-  Partial<Pick<DrTest, 'withoutIsolation' | 'isDefault'>>;
+  Partial<Pick<DrTest, 'withoutIsolation' | 'isDefault'>> & {
+    readonly databases?: DatabasesSpec | undefined;
+  };
 
 /** Returns the source names of the namespaces that have objects in a point. kube-system may stand for cluster-scoped ones. */
 export function namespacesIn({ objects }: Pick<PointManifest, 'objects'>): readonly string[] {
@@ -89,6 +93,7 @@ export function drTestPoint(
   const point = withOperatorPods(
     stored,
     allowed,
+    profilesOf(drTest.databases),
     transformedPoint(stored, hasPods ? matching : []).manifest.objects,
   );
   const hasApi =

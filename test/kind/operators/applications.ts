@@ -20,6 +20,8 @@ export interface Application {
   readonly unsavedMillis?: number;
   /** The pause between two writes, where each costs much CPU time. */
   readonly pauseMillis?: number;
+  /** How many database instances a default DR test must read. */
+  readonly testedInstances?: number;
   /** Checks that the operator does new work. */
   readonly expectWorking?: (region: Cluster) => Promise<void>;
 }
@@ -160,6 +162,7 @@ const rabbitmq: Application = {
 
 const cloudNativePg: Application = {
   namespaces: ['ledger', 'cnpg-system'],
+  testedInstances: 2,
   pauseMillis: 1000,
   async recordsIn(region) {
     const psql = ['exec', 'service/ledger-rw', '-c', 'postgres', '--', 'psql', 'app', '-Atc'];

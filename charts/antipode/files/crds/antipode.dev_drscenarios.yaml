@@ -1279,6 +1279,10 @@ spec:
                                 type: string
                                 minLength: 2
                                 maxLength: 16
+                              standalone:
+                                description: Runs the server in a DR test if its Pod needs an operator, without `setup`.
+                                type: string
+                                maxLength: 8192
                               fingerprint:
                                 description: Prints a line `SIZE NAME` for each table, queue or other item. A DR test compares them with the source. It fails if an item is missing or has less than half its size. At most 200 items are compared, and those smaller than 10 may shrink. The names can appear in reports.
                                 type: string

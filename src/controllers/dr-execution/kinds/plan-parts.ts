@@ -21,7 +21,7 @@ export function wantedPoint({ world, spec, opened }: PlanRequest, drTest?: DrTes
     opened,
     { ...spec.resources, leaveOut, objects },
     spec.replication.transforms,
-    drTest,
+    drTest && { ...drTest, databases: spec.replication.databases },
   );
 }
 

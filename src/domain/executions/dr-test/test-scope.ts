@@ -40,8 +40,12 @@ export function testScopeOf(
   );
   const isUntested = (one: KubeObject): boolean =>
     podTemplatesOf(one).length > 0 && isOmitted(objectKey(one));
+  // Only a test starts the Pods that an operator creates directly, so a failover still needs that operator.
+  const withOwnPods = manifest.objects
+    .filter(({ pods }) => pods?.some(({ mounts }) => mounts?.some(({ pod }) => pod !== undefined)))
+    .map(({ key }) => key.split('/')[0]);
   const withoutOperator = [...owners].flatMap(([kind, owned]) =>
-    owned.some(isUntested) ? [] : (kind ?? []),
+    owned.some(isUntested) || withOwnPods.includes(kind) ? [] : (kind ?? []),
   );
   return {
     ...(withoutOperator.length > 0 && { withoutOperator: withoutOperator.slice(0, 32) }),

@@ -5,6 +5,8 @@ import { at } from '../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import { type DrTestPointOptions, drTestPoint } from '../../../replication/points/dr-test-point.ts';
 import type { PodGroup } from '../../objects/point-format/pod-record.ts';
+import type { PointVolume } from '../../objects/point-format/point.ts';
+import { testScopeOf } from './test-scope.ts';
 import { hasOnlyOperators } from './without-operators.ts';
 
 const RBAC = 'rbac.authorization.k8s.io';
@@ -53,6 +55,8 @@ const groupOf = (pods: readonly (KubeObject | undefined)[], ready = pods.length)
 
 interface Source {
   readonly pods?: readonly PodGroup[];
+  /** The profile of the database that the capture has found in each Pod. */
+  readonly profile?: string;
   readonly others?: readonly KubeObject[];
   readonly transforms?: Parameters<typeof drTestPoint>[2];
   readonly options?: Partial<DrTestPointOptions>;
@@ -61,6 +65,7 @@ interface Source {
 function testOf({
   pods = [groupOf([member(0), member(1)])],
   others = permissions('node', READS_SECRET),
+  profile,
   options,
   transforms = [],
 }: Source = {}) {
@@ -80,7 +85,17 @@ function testOf({
     bytes: 1,
     ...(object === pool && { pods: [...pods] }),
   }));
-  const manifest = manifestOf({ units: [...byKey.keys()], objects: entries });
+  const volumes = [0, 1].map((index) => ({
+    claim: `PersistentVolumeClaim/mq/data-${index}`,
+    strategy: 'Mover',
+    databases: profile && [
+      { profile, pod: `node-${index}`, container: 'server', mounts: ['/a'], paths: ['/a/$(b)'] },
+    ],
+  })) as PointVolume[];
+  const manifest = {
+    ...manifestOf({ units: [...byKey.keys()], objects: entries }),
+    ...(profile && { volumes }),
+  };
   const guard = { image: 'tools', keepsNames: true } as const;
   return drTestPoint(
     { digest: '', manifest, object: (key) => byKey.get(key) },
@@ -125,6 +140,50 @@ test("a test starts an operator's recorded Pods after their inputs, isolated and
   expect([point.apiClients.get(key), point.changedNames.size]).toEqual(['confined', 0]);
 });
 
+const operated = (index: number) =>
+  member(index, {
+    readinessGates: [{ conditionType: 'a' }],
+    initContainers: [{ name: 'bootstrap' }],
+    containers: [
+      { name: 'server', command: ['manager'], args: ['run'], startupProbe: {} },
+      { name: 'archiver' },
+    ],
+  });
+const needsOperator: Source = {
+  pods: [groupOf([operated(0), operated(1)])],
+  others: permissions('node', WRITES_STATUS),
+};
+
+test("a Pod that needs its operator runs only its database, with its profile's script", () => {
+  const databases = { profiles: [{ name: 'ledger', standalone: 'exec ledgerd $$' }] };
+  const point = testOf({ ...needsOperator, profile: 'ledger', options: { databases } });
+  const spec = at(point.object('Pod/drill-1-mq/node-1'), 'spec');
+
+  expect([podsIn(point).length, [...point.withoutOperator.resources]]).toEqual([2, [objectKey(pool)]]);
+  expect(at(spec, 'containers')).toEqual([
+    {
+      name: 'server',
+      command: ['sh', '-ec', 'PATHS=$$1\nexec ledgerd $$$$', 'antipode', '/a/$$(b)'],
+      volumeMounts: expect.any(Array),
+    },
+  ]);
+  expect(spec).not.toHaveProperty('readinessGates');
+  expect(spec).toMatchObject({
+    automountServiceAccountToken: false,
+    initContainers: [{ name: 'antipode-isolation' }, { name: 'antipode-names' }],
+  });
+});
+
+test('such a test does not show that a failover works without the operator', () => {
+  const ownerReferences = ownedByPool.ownerReferences.map((one) => ({ ...one, controller: true }));
+  const service = anObject('Service', 'mq/rw', { metadata: { ownerReferences } });
+  const others = [...permissions('node', WRITES_STATUS), service];
+  const point = testOf({ ...needsOperator, others, profile: 'postgresql' });
+
+  expect(podsIn(point)).toHaveLength(2);
+  expect(testScopeOf(point.original, (key) => point.omitted.has(key)).withoutOperator).toBeUndefined();
+});
+
 test("a file that names a granted Secret gets the test's namespace for it, and keeps its host names", () => {
   expect(at(testOf().object('ConfigMap/drill-1-mq/node'), 'data')).toEqual(settings('drill-1-mq'));
 });
@@ -138,6 +197,7 @@ test.each<[string, Source]>([
     'one has a readiness gate',
     { pods: [groupOf([member(0, { readinessGates: [{ conditionType: 'a' }] })])] },
   ],
+  ['they need their operator, and their profile cannot run them', { ...needsOperator, profile: 'mysql' }],
   ['they write to their resource', { others: permissions('node', WRITES_STATUS) }],
   [
     'they need a ClusterRoleBinding',

@@ -1,6 +1,7 @@
 /** A DR test that omits a custom resource runs what its operator created in the source, but not the operator. Pure. */
 import { arrayAt, textAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
+import type { DatabaseProfile } from '../../../api/v1alpha1/dr-scenario-databases.ts';
 import { isWorkloadWithData } from '../../data/databases/test-coverage.ts';
 import { owningCustomResource } from '../../data/operators/operator-managed.ts';
 import { platformOf, supportsExtensions, writesCustomStatus } from '../../data/platform/controllers.ts';
@@ -13,12 +14,12 @@ import { keepsPodsRunning, mountsPvcs, podTemplatesOf, WORKLOAD_KINDS } from '..
 import type { PointView } from '../../objects/point-format/point.ts';
 import { apiAccessOf } from './api-clients.ts';
 import { isolated } from './isolate-object.ts';
+import { standalonePod } from './standalone-pod.ts';
 
-type Point = PointView<'objects' | 'units' | 'edges'>;
+type Point = PointView<'objects' | 'units' | 'edges' | 'volumes'>;
 
 /** A Pod with a readiness gate or wide permissions, such as CloudNativePG's, works together with its operator. */
 const runsAlone = (pod: KubeObject, inventory: Inventory): boolean =>
-  isolated(pod, new Set()).kind === 'isolated' &&
   arrayAt(pod, 'spec', 'readinessGates').length === 0 &&
   apiAccessOf(pod, inventory) !== 'wide' &&
   inventory
@@ -32,9 +33,10 @@ const runsAlone = (pod: KubeObject, inventory: Inventory): boolean =>
 export function withOperatorPods<P extends Point>(
   point: P,
   allowed: ReadonlySet<string>,
+  profiles: readonly DatabaseProfile[],
   owners = point.manifest.objects,
 ): P {
-  const { objects, units, edges } = point.manifest;
+  const { objects, units, edges, volumes = [] } = point.manifest;
   const inventory = buildInventory(objectsIn(point));
   const members = owners.flatMap(({ key: ownerKey, pods: groups = [] }) => {
     const owner = point.object(ownerKey);
@@ -44,9 +46,11 @@ export function withOperatorPods<P extends Point>(
     const all = groups.flatMap((group) => (group.mounts ?? []).map((mount) => ({ group, mount })));
     const startable = all.flatMap(({ group, mount: { pod: found, ...mount } }) => {
       if (found === undefined || group.ready < Math.max(1, group.count)) return [];
-      const pod = { ...found, metadata: { ...found.metadata, ownerReferences } };
+      const owned = { ...found, metadata: { ...found.metadata, ownerReferences } };
+      if (group.namespace !== namespace || isolated(owned, new Set()).kind !== 'isolated') return [];
+      const pod = runsAlone(owned, inventory) ? owned : standalonePod(owned, volumes, profiles);
+      if (pod === undefined) return [];
       const [key, pods] = [objectKey(pod), [{ ...group, count: 1, ready: 1, mounts: [mount] }]];
-      if (group.namespace !== namespace || !runsAlone(pod, inventory)) return [];
       return { pod, entry: { key, apiVersion: 'v1', digest: '', resourceVersion: '', bytes: 0, pods } };
     });
     return startable.length === all.length ? startable : [];

@@ -38,7 +38,7 @@ const SCENARIO: Record<Governor, readonly string[]> = {
     ...below('replication.databases.profiles', 'name setup paths flush inMemory fingerprint ignore check'),
     ...below(
       'replication.databases.profiles',
-      'unlock health drain follow beforeStart startFirst manualStep afterStart backup',
+      'unlock health drain follow beforeStart startFirst manualStep afterStart backup standalone',
     ),
     ...below(
       'replication.databases.profiles',
