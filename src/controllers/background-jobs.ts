@@ -67,6 +67,8 @@ export interface JobDefinition<Request, Result> {
     readonly inputKey: (request: Request) => string;
     /** @param keys how many keys have a job */
     readonly refreshAfter: (result: Result, keys: number) => Millis;
+    /** `start` returns a result only if it is for the input of that request. */
+    readonly hidesOutdated?: true;
   };
   /** For a rule that `cache` cannot express. Work that is not due takes no worker and no slot. Default: always. */
   readonly isDue?: (request: Request, result: Result | undefined, keys: number) => boolean;
@@ -103,7 +105,7 @@ export function createBackgroundJobs<Request, Result>(
   { queue, callers }: JobQueues,
   definition: JobDefinition<Request, Result>,
 ): BackgroundJobs<Request, Result> {
-  const { staggered, merged = (request: Request) => request } = definition;
+  const { cache, staggered, merged = (request: Request) => request } = definition;
   const jobs = new Map<string, Job<Request, Result>>();
   const pool = { ...definition, callers, slots: createSlots(), jobs };
   let firstStart: Tick | undefined;
@@ -124,7 +126,8 @@ export function createBackgroundJobs<Request, Result>(
       job.request = request === undefined ? undefined : merged(request, job.request);
       if (job.request === undefined) abortRun(job);
       else if (!isScheduled || !isFresh(job, job.request, pool)) queue.add(name);
-      return job.result;
+      if (cache?.hidesOutdated !== true) return job.result;
+      return request && job.lastRun?.inputKey === cache.inputKey(request) ? job.result : undefined;
     },
     resultOf: (key) => jobs.get(keyText(key))?.result,
     cancel(key) {

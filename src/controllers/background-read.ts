@@ -69,11 +69,11 @@ interface ActiveRead<T> {
   readonly id: string;
   readonly startedAt: Tick;
   readonly stop: AbortController;
-  outcome: Outcome<T> | undefined;
+  outcome?: Outcome<T>;
   /** When the error was first thrown to a caller. */
-  reportedAt: Tick | undefined;
+  reportedAt?: Tick;
   /** Resolves when the outcome is known. Never rejects. */
-  ended: Promise<void>;
+  readonly ended: Promise<void>;
 }
 
 type Outcome<T> =
@@ -151,23 +151,15 @@ function startRead<T>(
 ): ActiveRead<T> {
   const stop = new AbortController();
   const links = [lifetime, scope].map((parent) => parent && linkAbort(parent, stop));
-  const reading = readWithDeadline(what, read, clock, stop.signal, limit);
-  const underWay: ActiveRead<T> = {
-    id,
-    startedAt: clock.tick(),
-    stop,
-    outcome: undefined,
-    reportedAt: undefined,
-    ended: Promise.resolve(),
-  };
   const settle = (outcome: Outcome<T>): void => {
     underWay.outcome = outcome;
     for (const unlink of links) unlink?.();
   };
-  underWay.ended = reading.then(
+  const ended = readWithDeadline(what, read, clock, stop.signal, limit).then(
     (value) => settle({ kind: 'read', value }),
     (error: unknown) =>
       settle({ kind: 'failed', error: error instanceof Error ? error : new Error(String(error)) }),
   );
+  const underWay: ActiveRead<T> = { id, startedAt: clock.tick(), stop, ended };
   return underWay;
 }

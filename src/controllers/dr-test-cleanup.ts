@@ -4,10 +4,12 @@
  */
 
 import type { KubeObject } from '../api/object.ts';
+import { drExecutionKind } from '../api/v1alpha1/dr-execution.ts';
 import { drScenarioKind } from '../api/v1alpha1/dr-scenario.ts';
 import { between, type Millis, millis, seconds, type Tick } from '../domain/base/time.ts';
 import { DR_TEST_LABEL } from '../domain/executions/dr-test/network-policies.ts';
 import { copyKeptUntil } from '../domain/executions/dr-test/timing.ts';
+import { hasEnded } from '../domain/records/journal/ended.ts';
 import { rollbackPoll } from '../domain/records/journal/pacing.ts';
 import { drTestOwnerOf } from '../recovery/dr-test/ownership.ts';
 import { listDrTestNamespaces, removeDrTest } from '../recovery/dr-test/remove.ts';
@@ -19,7 +21,7 @@ import { KubeError } from '../system/kube/errors.ts';
 import { removeOne } from '../system/kube/requests.ts';
 import type { Deps } from './deps.ts';
 import { scenarioOfStep } from './dr-execution/group/members.ts';
-import { executionsOf, findExecution, moveSince } from './executions.ts';
+import { executionsOf, executionView, moveSince } from './executions.ts';
 import { resourceOf } from './resources.ts';
 
 interface DrTestCleanupDeps extends Deps<'cachedObjective' | 'objectiveUid' | 'log' | 'clock'> {
@@ -116,10 +118,11 @@ async function fateOf(
 ): Promise<Fate> {
   const owner = drTestOwnerOf(object);
   if (owner === undefined || owner.objective !== objectiveUid) return 'in-use';
-  const execution = await findExecution(owner, objective, signal);
-  if (execution?.uid !== owner.uid) return 'leftover';
-  if (execution.ended === undefined) return 'in-use';
-  const { spec, status } = execution.ended;
+  const execution = await objective.get(resourceOf(drExecutionKind), owner, signal);
+  if (execution?.metadata.uid !== owner.uid) return 'leftover';
+  const ended = executionView(execution).find(hasEnded);
+  if (ended === undefined) return 'in-use';
+  const { spec, status } = ended;
   if ((copyKeptUntil(spec, status.steps) ?? 0) <= clock.now()) return 'leftover';
   const scenarios =
     spec.group === undefined

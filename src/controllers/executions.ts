@@ -10,8 +10,8 @@ import { storedExecution } from '../api/v1alpha1/stored.ts';
 import { hasEnded } from '../domain/records/journal/ended.ts';
 import { isPlannedMove, moves } from '../domain/records/journal/plan-kind.ts';
 import type { PointUse } from '../replication/kept-points.ts';
+import type { ScenarioName } from '../replication/scenario.ts';
 import type { Cluster } from '../system/kube/cluster.ts';
-import type { Key } from '../system/kube/controller/reconciler.ts';
 import { resourceOf } from './resources.ts';
 
 /** Marks scheduled DR tests. */
@@ -33,11 +33,10 @@ export const isFailingOver = (execution: ExecutionView): boolean =>
 
 /** Skips executions that cannot be parsed. @throws KubeError */
 export async function executionsOf(
-  scenario: { readonly namespace: string; readonly name: string },
+  { namespace, name }: ScenarioName,
   objective: Cluster,
   signal: AbortSignal,
 ): Promise<readonly ExecutionView[]> {
-  const { namespace, name } = scenario;
   // Without the selector, every scenario would repeatedly read all journals in its namespace.
   const own = { ...(namespace !== '' && { namespace }), fieldSelector: `spec.scenario=${name}` };
   const { items } = await objective.list(resourceOf(drExecutionKind), own, signal);
@@ -46,23 +45,12 @@ export async function executionsOf(
     .flatMap(executionView);
 }
 
-function executionView(object: KubeObject): readonly ExecutionView[] {
+export function executionView(object: KubeObject): readonly ExecutionView[] {
   const parsed = parseResource(object, drExecutionKind);
   if (parsed.kind === 'invalid') return [];
   const { name, labels } = object.metadata;
   const { spec, status } = parsed;
   return [{ name, isScheduled: labels?.[SCHEDULED_LABEL] === 'true', spec, status }];
-}
-
-/** @returns undefined if the execution does not exist. @throws KubeError */
-export async function findExecution(
-  key: Key,
-  objective: Cluster,
-  signal: AbortSignal,
-): Promise<{ readonly uid: string | undefined; readonly ended: ExecutionView | undefined } | undefined> {
-  const object = await objective.get(resourceOf(drExecutionKind), key, signal);
-  if (object === undefined) return undefined;
-  return { uid: object.metadata.uid, ended: executionView(object).find(hasEnded) };
 }
 
 /** Determines which of the available points the unfinished executions need. */

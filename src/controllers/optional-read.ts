@@ -3,7 +3,7 @@
 import type { ObjectRef } from '../api/object.ts';
 import { type Clock, formatDuration, type Millis } from '../domain/base/time.ts';
 import type { Cluster } from '../system/kube/cluster.ts';
-import { unlessForbidden } from '../system/kube/requests.ts';
+import { findOne, unlessForbidden } from '../system/kube/requests.ts';
 import { outcomeOf } from '../system/request-outcome.ts';
 import { waitAtMost, withinDeadline } from '../system/runtime/deadline.ts';
 
@@ -29,7 +29,5 @@ export async function answerWithin<T>(
 }
 
 /** An object that may not be read counts as absent. The dry run reports the missing permission. */
-export function readIfAllowed(ref: ObjectRef, cluster: Cluster, signal: AbortSignal) {
-  const read = cluster.typeFor(ref, signal).then((type) => type && cluster.get(type, ref, signal));
-  return unlessForbidden(read, undefined);
-}
+export const readIfAllowed = (ref: ObjectRef, cluster: Cluster, signal: AbortSignal) =>
+  unlessForbidden(findOne(cluster, ref, ref, signal), undefined);

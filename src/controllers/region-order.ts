@@ -29,7 +29,7 @@ import { regionShortages } from '../domain/views/region/capacity.ts';
 import { isStartingAlone, isStartingOthers } from '../domain/views/region/group.ts';
 import { listDrTestNamespaces } from '../recovery/dr-test/remove.ts';
 import type { ClusterAccess, Clusters } from '../system/kube/cluster.ts';
-import { after, done, type Key, keyText, type Reconcile } from '../system/kube/controller/reconciler.ts';
+import { after, done, type Key, keyText, type Next } from '../system/kube/controller/reconciler.ts';
 import type { WorkQueue } from '../system/kube/controller/work-queue.ts';
 import { KubeError } from '../system/kube/errors.ts';
 import { NODES, PODS } from '../system/kube/resource-types.ts';
@@ -45,17 +45,7 @@ export interface Standing {
   readonly shortages: readonly Finding[] | undefined;
 }
 
-export interface RegionOrder {
-  /** By `namespace/name`, in order. At most a second old. */
-  readonly order: () => ReadonlyMap<string, Ordered>;
-  /** @param demands of the scenario's newest checked point, in the current direction */
-  readonly standingOf: (scenario: Key, demands: readonly Demand[] | undefined) => Standing;
-  /** @param key `namespace/name` of the scenario that has the dependencies */
-  readonly providersFor: (key: string) => Providers;
-  readonly isGroupBusy: (scenario: Key) => boolean;
-  /** Its keys are recovery regions. */
-  readonly reconcile: Reconcile;
-}
+export type RegionOrder = ReturnType<typeof createRegionOrder>;
 
 interface RegionOrderDeps extends Deps<'watched' | 'clock'> {
   readonly clusters: Clusters;
@@ -72,7 +62,7 @@ export const parsedScenarios = (objects: readonly KubeObject[]): readonly Scenar
       return spec === undefined ? [] : { namespace, name, uid, labels, spec, status: parsed.status };
     });
 
-export function createRegionOrder({ watched, clusters, clock, queue }: RegionOrderDeps): RegionOrder {
+export function createRegionOrder({ watched, clusters, clock, queue }: RegionOrderDeps) {
   const demands = new Map<string, readonly Demand[] | undefined>();
   const shortages = new Map<string, readonly Finding[]>();
   const startedAt = clock.tick();
@@ -99,9 +89,11 @@ export function createRegionOrder({ watched, clusters, clock, queue }: RegionOrd
     return findProviders(order.get(key)?.scenario);
   };
   return {
+    /** @param key `namespace/name` of the scenario that has the dependencies */
     providersFor,
-    order: () => current(seconds(1)).order,
-    isGroupBusy: (scenario) =>
+    /** By `namespace/name`, in order. At most a second old. */
+    order: (): ReadonlyMap<string, Ordered> => current(seconds(1)).order,
+    isGroupBusy: (scenario: Key): boolean =>
       watched
         .executions()
         .some((object) =>
@@ -109,7 +101,8 @@ export function createRegionOrder({ watched, clusters, clock, queue }: RegionOrd
             ? at(object, 'spec', 'partOf') === undefined && isStartingAlone(object, clock.now())
             : isStartingOthers(keyText(scenario), parseResource(object, drExecutionKind).status, clock.now()),
         ),
-    standingOf: (scenario, own) => {
+    /** @param own the demands of the scenario's newest checked point, in the current direction */
+    standingOf: (scenario: Key, own: readonly Demand[] | undefined): Standing => {
       const key = keyText(scenario);
       const { order, dependents, namespaces } = current(seconds(known.order.has(key) ? 5 : 1));
       const found = order.get(key);
@@ -126,7 +119,8 @@ export function createRegionOrder({ watched, clusters, clock, queue }: RegionOrd
         shortages: shortages.get(key),
       };
     },
-    reconcile: async ({ name: region }, signal) => {
+    /** Its keys are recovery regions. */
+    reconcile: async ({ name: region }: Key, signal: AbortSignal): Promise<Next> => {
       const { order } = current(seconds(1));
       for (const map of [demands, shortages])
         for (const key of map.keys()) if (!order.has(key)) map.delete(key);

@@ -111,6 +111,16 @@ function withStatus({ kind, metadata }: KubeObject, status: object): KubeObject 
   };
 }
 
+/** Creates or overwrites one of our ConfigMaps. @throws KubeError */
+export function applyConfigMap(
+  cluster: Pick<Cluster, 'apply'>,
+  content: Fields & Pick<KubeObject, 'metadata'>,
+  signal: AbortSignal,
+): Promise<KubeObject> {
+  const configMap = { apiVersion: 'v1', kind: 'ConfigMap', ...content };
+  return cluster.apply(configMap, { fieldManager: FIELD_MANAGER, force: true }, signal);
+}
+
 export const ownerReference = ({ apiVersion, kind, metadata: { name, uid = '' } }: KubeObject) => ({
   apiVersion,
   kind,

@@ -29,13 +29,7 @@ export interface FenceHolder extends ScenarioName {
   readonly hasGivenWay: boolean;
 }
 
-export interface ScenarioOwners {
-  readonly standingOf: (scenario: Key) => Standing | undefined;
-  /** As of the last call of `standingOf`. */
-  readonly shortfallOf: (scenario: Key) => Shortfall | undefined;
-  /** @returns undefined if no scenario has this label */
-  readonly holderOf: (label: string) => FenceHolder | undefined;
-}
+export type ScenarioOwners = ReturnType<typeof createScenarioOwners>;
 
 const findByLabel = (scenarios: readonly KubeObject[], label: string): KubeObject | undefined =>
   scenarios.find(({ metadata: { namespace = '', name } }) => scenarioLabel({ namespace, name }) === label);
@@ -78,11 +72,11 @@ export function createScenarioOwners(
   watched: Pick<Watched, 'scenarios' | 'executions'>,
   queue: Pick<WorkQueue, 'add'>,
   clock: Clock,
-): ScenarioOwners {
+) {
   let standings: ReadonlyMap<string, Standing> = new Map();
   let shortfalls: ReadonlyMap<string, Shortfall> = new Map();
   let [decidedAt, count] = [clock.tick(), 0];
-  const standingOf: ScenarioOwners['standingOf'] = (scenario) => {
+  const standingOf = (scenario: Key): Standing | undefined => {
     if (between(decidedAt, clock.tick()) >= count * MAX_AGE_PER_SCENARIO) {
       const [before, all] = [standings, parsedScenarios(watched.scenarios())];
       const owners = decideOwners(all, queuedToMove(watched.executions()));
@@ -97,8 +91,10 @@ export function createScenarioOwners(
   };
   return {
     standingOf,
-    shortfallOf: (scenario) => shortfalls.get(keyText(scenario)),
-    holderOf: (label) => {
+    /** As of the last call of `standingOf`. */
+    shortfallOf: (scenario: Key): Shortfall | undefined => shortfalls.get(keyText(scenario)),
+    /** @returns undefined if no scenario has this label */
+    holderOf: (label: string): FenceHolder | undefined => {
       const object = findByLabel(watched.scenarios(), label);
       if (object === undefined) return undefined;
       const { namespace = '', name } = object.metadata;

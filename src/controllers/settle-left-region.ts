@@ -59,11 +59,8 @@ export async function settleLeftRegion(
   deps: SettleDeps,
   signal: AbortSignal,
 ): Promise<DivergenceStatus | undefined> {
-  const {
-    scenario,
-    spec,
-    placement: { departure },
-  } = region;
+  const { scenario, spec } = region;
+  const { departure } = region.placement;
   const point =
     departure && (await openDeparture(departure, spec, (inStore) => deps.points(inStore, scenario), signal));
   if (point === undefined) return undefined;
@@ -159,11 +156,9 @@ async function keysToAdopt(
   const fenced = fencedKeys(point.manifest, left.namespaces);
   const included = scenarioKeys(point.manifest, []).filter(ownableMatcher(point.manifest));
   const conflicts = await engine.preflight(point, scenario, cluster, signal);
-  const unreadable = conflicts.find(
-    (conflict) => conflict.kind === 'blocked' && conflict.isUnreadable === true,
-  );
-  if (unreadable?.kind === 'blocked')
-    throw new KubeError('Unavailable', unreadable.message, { cluster: cluster.name });
+  for (const conflict of conflicts)
+    if (conflict.kind === 'blocked' && conflict.isUnreadable === true)
+      throw new KubeError('Unavailable', conflict.message, { cluster: cluster.name });
   const conflictingKeys = new Set(
     conflicts.flatMap((conflict) => (conflict.kind === 'foreign' ? [conflict.key] : [])),
   );

@@ -1,4 +1,5 @@
 /** Reconciles a DRExecution of kind Capture: starts it, which makes its scenario capture, and waits for the point. */
+
 import type { DRExecutionStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { recoveryPointKind, recoveryPointSpec } from '../../api/v1alpha1/recovery-point.ts';
 import { storedPoint } from '../../api/v1alpha1/stored.ts';
@@ -14,9 +15,8 @@ import { after, done, type Next } from '../../system/kube/controller/reconciler.
 import { resourceOf } from '../resources.ts';
 import { refuseExecution } from './admission/begin.ts';
 import type { ExecutionDeps } from './deps.ts';
-import type { Execution } from './gather.ts';
+import { type Execution, scenarioOf } from './gather.ts';
 import { condition } from './running/running-status.ts';
-import { scenarioOf } from './scenario-of.ts';
 import { publish } from './status.ts';
 
 const CANCELLED = refuse('Cancelled', 'the request was cancelled; a capture that has started continues');

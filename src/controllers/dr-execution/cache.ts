@@ -20,10 +20,9 @@ import type { KeptPoint } from '../../replication/kept-points.ts';
 import type { Principal } from '../../system/kube/cluster.ts';
 import { FINISHED } from '../../system/runtime/deadline.ts';
 import { type BackgroundRead, createBackgroundRead } from '../background-read.ts';
-import type { ActWorld } from './gather.ts';
+import type { ActWorld, FoundScenario } from './gather.ts';
 import type { Subscription } from './running/readiness-watches.ts';
 import { createStepRuns, type StepRuns } from './running/step-runs.ts';
-import type { FoundScenario } from './scenario-of.ts';
 
 export interface Cache {
   /** Aborted when the execution is forgotten. It cancels the reads of `point` and `run`. */

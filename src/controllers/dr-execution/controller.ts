@@ -47,14 +47,7 @@ import { awaitCapture } from './await-capture.ts';
 import { ageOf, type Cache, emptyCache, resetAttempts, stopBackgroundWork } from './cache.ts';
 import { abandonedStatus, isOver, nextStatus, type Observed } from './decide.ts';
 import { type ControllerDeps, depsFor, type ExecutionDeps } from './deps.ts';
-import {
-  type ActWorld,
-  type Execution,
-  gather,
-  type RunningWorld,
-  regionFacts,
-  type World,
-} from './gather.ts';
+import { type Execution, gather, type RunningWorld, regionFacts, scenarioOf, type World } from './gather.ts';
 import { awaitsReport } from './group/group-status.ts';
 import { checkMembership } from './group/members.ts';
 import { runGroup } from './group/run-group.ts';
@@ -66,8 +59,8 @@ import { isWatched } from './running/act.ts';
 import { endHolds } from './running/end-holds.ts';
 import { type Journal, runSteps } from './running/run-steps.ts';
 import { isPaused } from './running/running-status.ts';
-import { type ScenarioReader, scenarioOf } from './scenario-of.ts';
 import { publish } from './status.ts';
+import type { Pass } from './steps/step.ts';
 
 const REQUEUE_NOW = after(millis(0));
 const REQUEUE_SOON = after(millis(500));
@@ -94,7 +87,7 @@ export function drExecutionReconciler(
       await forget(key);
       return done;
     }
-    const readScenario: ScenarioReader = async (...request) =>
+    const readScenario: typeof scenarioOf = async (...request) =>
       (cacheOf(key).scenario = await scenarioOf(...request));
     // A journal that is stale because a user has just changed the spec cannot be published, so no step starts from it.
     const world = await gather(key, deps.cachedObjective, signal, readScenario);
@@ -221,7 +214,7 @@ async function advance(
   const { control = {} } = execution.spec;
   const retries = Math.max(control.retry ?? 0, execution.status.retries ?? 0);
   const isRetry = retries > (execution.status.retries ?? 0);
-  const journal = await runSteps(acting, isRetry, cache, deps, signal);
+  const journal = await runSteps({ world: acting, cache, deps }, isRetry, signal);
   const { steps, findings, observations, replanned } = journal;
   const unpublished = { base: execution.status, deferred: cache.run.deferred, observations };
   const now = deps.clock.now();
@@ -229,7 +222,7 @@ async function advance(
     return nextPass(world, steps, cache, deps.clock.tick());
   if (isRetry) for (const step of steps) if (step.phase === 'Pending') resetAttempts(cache, step);
   const isAtEnd = isOver(steps) && !isPaused(control);
-  const observed = isAtEnd ? await conclude(acting, journal, cache, deps, signal) : {};
+  const observed = isAtEnd ? await conclude({ world: acting, cache, deps }, journal, signal) : {};
   const status = {
     ...nextStatus(world, steps, cache.point.opened?.manifest, now, observed),
     ...(!isAtEnd && findings && { findings }),
@@ -245,19 +238,18 @@ async function advance(
 
 /** Lets the kind of execution finish, and completes the input of the report. */
 async function conclude(
-  world: ActWorld,
+  pass: Pass,
   { steps, findings = {} }: Journal,
-  cache: Cache,
-  deps: ExecutionDeps,
   signal: AbortSignal,
 ): Promise<Observed> {
+  const { world, cache, deps } = pass;
   const { plan } = world;
   // After a restart, an execution can end without another step that needs the point.
-  if (cache.point.read.underWay === undefined) await openIfPrompt(world, cache, deps, signal);
+  if (cache.point.read.underWay === undefined) await openIfPrompt(pass, signal);
   const { notes: lifted = [], ...loss } = await endHolds({ world: { ...world, steps }, cache, deps }, signal);
   // Read the verdict again: a source that failed just before the execution started has been marked Failed by now.
   const source = await regionFacts(plan.sourceRegion, deps.objective, signal);
-  const concluded = await runningKind(world).conclude?.({ ...world, steps }, cache, deps, signal);
+  const concluded = await runningKind(world).conclude?.({ ...pass, world: { ...world, steps } }, signal);
   const { notes = [], network = [] } = findings;
   const dataNotes = [...notes, ...lifted, ...(concluded?.warnings ?? [])];
   const claims = pvcDataStates(findings);

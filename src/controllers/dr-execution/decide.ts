@@ -131,12 +131,12 @@ export function nextStatus(
   const previous = execution.status.conditions ?? [];
   const status = {
     ...execution.status,
-    ...(serving === undefined ? {} : { conditions: withConditions(previous, [serving], generation, now) }),
+    ...(serving && { conditions: withConditions(previous, [serving], generation, now) }),
   };
   const running = { ...status, steps: [...steps], progress: progressOf(steps) };
   const { control } = execution.spec;
   if (outcome.kind === 'unfinished' || isPaused(control))
-    return unfinishedStatus(running, steps, control, generation, now);
+    return unfinishedStatus(running, control, generation, now);
   const ended = (complete: ConditionUpdate, report: ExecutionReport | undefined): DRExecutionStatus => ({
     ...running,
     finishedAt: toRfc3339(now),

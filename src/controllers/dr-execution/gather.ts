@@ -7,7 +7,11 @@ import {
   drExecutionKind,
   type StepStatus,
 } from '../../api/v1alpha1/dr-execution.ts';
-import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
+import {
+  type DRScenarioSpec,
+  type DRScenarioStatus,
+  drScenarioKind,
+} from '../../api/v1alpha1/dr-scenario.ts';
 import { parseResource } from '../../api/v1alpha1/parse.ts';
 import type { DRExecutionReason } from '../../api/v1alpha1/reasons/dr-execution.ts';
 import { regionHealthKind } from '../../api/v1alpha1/region-health.ts';
@@ -26,7 +30,6 @@ import { RELEASE_SERIES } from '../../system/version.ts';
 import { type ExecutionView, executionsOf, moveSince } from '../executions.ts';
 import { hasFinalizer, isGone, resourceOf } from '../resources.ts';
 import { messagesOf } from './kinds/messages.ts';
-import { type FoundScenario, scenarioOf } from './scenario-of.ts';
 
 export interface Execution {
   readonly object: KubeObject;
@@ -98,15 +101,20 @@ export async function gather(
     : undefined;
   if (parsed.kind === 'invalid') return ended ?? { kind: 'invalid', object, message: parsed.message };
   const { generation, spec } = parsed;
-  const { name, namespace = '' } = object.metadata;
-  const stored = { object, namespace, name, generation, spec, status };
-  const execution = cancelledIf(object.metadata.deletionTimestamp !== undefined, stored);
+  const { name, namespace = '', deletionTimestamp } = object.metadata;
+  const execution = cancelledIf(deletionTimestamp !== undefined, {
+    object,
+    namespace,
+    name,
+    generation,
+    spec,
+    status,
+  });
   if (ended !== undefined && spec.kind === 'Inspect') return { ...ended, expiresFrom: status.finishedAt };
   if (ended !== undefined) return hasFinalizer(object) ? { ...ended, held: execution } : ended;
-  if (status.phase !== 'Running' || status.plan === undefined || status.steps === undefined) {
-    return { kind: 'new', execution };
-  }
   const { plan, steps } = status;
+  if (status.phase !== 'Running' || plan === undefined || steps === undefined)
+    return { kind: 'new', execution };
   const found = await readScenario(execution, objective, signal);
   const isDeleted = found?.isDeleted === true;
   const isUsable = !isDeleted || fencesSource(steps);
@@ -176,12 +184,38 @@ export async function regionFacts(
 ): Promise<RegionFacts> {
   const object =
     name === undefined ? undefined : await objective.get(resourceOf(regionHealthKind), { name }, signal);
-  if (object === undefined) return NOT_OBSERVED;
-  const parsed = parseResource(object, regionHealthKind);
-  return parsed.kind === 'invalid' ? NOT_OBSERVED : regionFactsOf(parsed.status, parsed.spec);
+  const parsed = object && parseResource(object, regionHealthKind);
+  return parsed?.kind === 'valid' ? regionFactsOf(parsed.status, parsed.spec) : NOT_OBSERVED;
 }
 
 export const scenarioIdentity = (
   { namespace, spec }: Execution,
   { scenarioUid }: Pick<ExecutionPlan, 'scenarioUid'>,
 ): ScenarioIdentity => ({ namespace, name: spec.scenario, uid: scenarioUid });
+
+export interface FoundScenario {
+  readonly object: KubeObject;
+  readonly isDeleted: boolean;
+  readonly uid: string;
+  /** The current spec, or undefined if it is invalid. Executions use the accepted spec in the status. */
+  readonly newest: DRScenarioSpec | undefined;
+  readonly status: DRScenarioStatus;
+}
+
+/** Returns undefined if the scenario does not exist. @throws KubeError */
+export async function scenarioOf(
+  { namespace, spec }: { readonly namespace: string; readonly spec: { readonly scenario: string } },
+  objective: Cluster,
+  signal: AbortSignal,
+): Promise<FoundScenario | undefined> {
+  const object = await objective.get(resourceOf(drScenarioKind), { namespace, name: spec.scenario }, signal);
+  if (object === undefined || isGone(object)) return undefined;
+  const parsed = parseResource(object, drScenarioKind);
+  return {
+    object,
+    isDeleted: object.metadata.deletionTimestamp !== undefined,
+    uid: object.metadata.uid ?? '',
+    newest: parsed.kind === 'valid' ? parsed.spec : undefined,
+    status: parsed.status,
+  };
+}

@@ -38,9 +38,8 @@ import { getOne } from '../../system/kube/requests.ts';
 import { resourceOf } from '../resources.ts';
 import { refuseExecution } from './admission/begin.ts';
 import type { ExecutionDeps } from './deps.ts';
-import { type Execution, scenarioIdentity } from './gather.ts';
+import { type Execution, type FoundScenario, scenarioIdentity, scenarioOf } from './gather.ts';
 import { condition } from './running/running-status.ts';
-import { type FoundScenario, scenarioOf } from './scenario-of.ts';
 import { publish } from './status.ts';
 
 type Deps = ExecutionDeps & Required<Pick<ExecutionDeps, 'inspection'>>;

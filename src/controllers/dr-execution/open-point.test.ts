@@ -17,7 +17,7 @@ it('transforms the point once, however many steps wait for the same read', async
   const { signal } = new AbortController();
 
   const opened = await Promise.all(
-    ['restore/a', 'restore/b', 'restore/c'].map((step) => openPoint(step, world, cache, deps, signal)),
+    ['restore/a', 'restore/b', 'restore/c'].map((step) => openPoint({ world, cache, deps }, signal, step)),
   );
 
   const points = new Set(opened.map((one) => (one.kind === 'open' ? one.point : one.message)));
@@ -41,7 +41,7 @@ it.for([
   const open = async (name: string) => (name === 'old' ? Promise.reject(error) : aPoint());
   const deps = depsOf(servicesOf(() => ({ ...engineOf({}), open })));
 
-  const result = await openPoint(undefined, world, emptyCache(), deps, new AbortController().signal).then(
+  const result = await openPoint({ world, cache: emptyCache(), deps }, new AbortController().signal).then(
     (opened) => opened.kind,
     (thrown) => (thrown === error ? 'refused' : thrown),
   );

@@ -22,10 +22,11 @@ import { StoreError } from '../../system/store/store.ts';
 import { storeSpecKey } from '../../system/store/stores.ts';
 import { type ReadProgress, ReadTimeoutError, readInBackground } from '../background-read.ts';
 import { openDeparted } from '../departure-point.ts';
-import { type Cache, stepState } from './cache.ts';
+import { stepState } from './cache.ts';
 import type { Waiting } from './decide.ts';
 import type { ExecutionDeps } from './deps.ts';
 import { type ActWorld, scenarioIdentity } from './gather.ts';
+import type { Pass } from './steps/step.ts';
 import { type CopyUse, withRegionalCopy } from './store-or-region.ts';
 
 /** The spec with the store recorded in the plan, even if the scenario has since changed its store. */
@@ -62,8 +63,7 @@ export function reasonOf(error: Error): DRExecutionReason | undefined {
 export function readPoint(
   { name, digest }: Pick<PointFacts, 'name' | 'digest'>,
   { points, store }: { readonly points: Points; readonly store: StoreSpec },
-  cache: Cache,
-  deps: ExecutionDeps,
+  { cache, deps }: Omit<Pass, 'world'>,
   signal: AbortSignal,
 ): Promise<ReadProgress<OpenPoint>> {
   const read = async (readSignal: AbortSignal): Promise<OpenPoint> => {
@@ -87,24 +87,19 @@ export type Opened =
  * @param stepId the step that needs the point
  * @throws PointDamagedError, ReadTimeoutError, StoreError, InvalidTransformsError
  */
-export async function openPoint(
-  stepId: string | undefined,
-  world: ActWorld,
-  cache: Cache,
-  deps: ExecutionDeps,
-  signal: AbortSignal,
-): Promise<Opened> {
+export async function openPoint(pass: Pass, signal: AbortSignal, stepId?: string): Promise<Opened> {
+  const { world, cache, deps } = pass;
   if (cache.point.opened !== undefined) return { kind: 'open', point: cache.point.opened };
   const { plan, execution } = world;
   const { recoveryPoint: name, pointDigest: digest, store = {} } = plan;
   const source = { points: readerFor(plannedSpec(world), world, { digest }, deps), store };
-  const reading = await readPoint({ name, digest }, source, cache, deps, signal);
+  const reading = await readPoint({ name, digest }, source, pass, signal);
   if (reading.kind === 'reading') {
     if (stepId !== undefined && reading.problem === undefined)
       stepState(cache, { id: stepId }).triedSince = deps.clock.tick();
     return { kind: 'reading', message: waitingToRead(reading.problem, name).message };
   }
-  const departed = await readDeparture(world, reading.value, cache, deps, signal);
+  const departed = await readDeparture(reading.value, pass, signal);
   if (departed.kind === 'reading')
     return { kind: 'reading', message: waitingFor(departed.problem, `reading ${DEPARTURE}`).message };
   // Another step that waited for the same read may have finished first.
@@ -147,16 +142,12 @@ function readerFor(
 const PROMPT_READ = seconds(10);
 
 /** Opens the point for work that can do without it. @returns undefined if it cannot be read within a few seconds */
-export async function openIfPrompt(
-  world: ActWorld,
-  cache: Cache,
-  deps: ExecutionDeps,
-  signal: AbortSignal,
-): Promise<TransformedPoint | undefined> {
+export async function openIfPrompt(pass: Pass, signal: AbortSignal): Promise<TransformedPoint | undefined> {
+  const { world, deps } = pass;
   try {
     return await withinDeadline(deps.clock, PROMPT_READ, signal, async (bounded) => {
       for (;;) {
-        const opened = await openPoint(undefined, world, cache, deps, bounded);
+        const opened = await openPoint(pass, bounded);
         if (opened.kind === 'open') return opened.point;
       }
     });
@@ -192,10 +183,8 @@ const DEPARTURE = 'the recovery point with which the application left this regio
  * @throws the same errors as openPoint
  */
 async function readDeparture(
-  world: ActWorld,
   { storeProblem }: OpenPoint,
-  cache: Cache,
-  deps: ExecutionDeps,
+  { world, cache, deps }: Pass,
   signal: AbortSignal,
 ): Promise<ReadProgress<OpenPoint | undefined>> {
   const departure = world.plan.move?.departure;

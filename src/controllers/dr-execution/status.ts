@@ -78,7 +78,9 @@ function recordChanges(execution: Execution, status: DRExecutionStatus, deps: Ex
     if (type === 'Normal') deps.log.info(fields, message);
     else deps.log.warn(fields, message);
   };
-  for (const step of finishedBetween(execution.status.steps ?? [], status.steps ?? [])) {
+  const finishedBefore = new Set(execution.status.steps?.filter(isFinished).map(({ id }) => id));
+  for (const step of status.steps ?? []) {
+    if (!isFinished(step) || finishedBefore.has(step.id)) continue;
     deps.observer.executionStep(scenario, step.kind, RESULTS[step.phase], timeTaken(step));
     if (step.phase === 'Failed')
       record('Warning', 'StepFailed', `${step.id}: ${step.message ?? 'no message'}`);
@@ -97,12 +99,6 @@ type Finished = StepStatus & { readonly phase: keyof typeof RESULTS };
 const RESULTS = { Succeeded: 'succeeded', Failed: 'failed', Skipped: 'skipped' } as const;
 
 const isFinished = (step: StepStatus): step is Finished => step.phase in RESULTS;
-
-/** Returns the steps that are finished in `after` but were not in `before`. */
-function finishedBetween(before: readonly StepStatus[], after: readonly StepStatus[]): readonly Finished[] {
-  const ended = new Set(before.filter(isFinished).map((step) => step.id));
-  return after.filter(isFinished).filter((step) => !ended.has(step.id));
-}
 
 function timeTaken(step: StepStatus): Millis {
   const span = spanOf(step);

@@ -32,7 +32,7 @@ import type { Metrics } from '../../reporting/metrics/metrics.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { after, done, keyText, type Reconcile } from '../../system/kube/controller/reconciler.ts';
 import { KubeError } from '../../system/kube/errors.ts';
-import { isRejection } from '../../system/request-outcome.ts';
+import { orRejection } from '../../system/request-outcome.ts';
 import { createSlots } from '../../system/runtime/slots.ts';
 import { createBackgroundRead } from '../background-read.ts';
 import type { Deps, Watched } from '../deps.ts';
@@ -78,13 +78,7 @@ export function drPolicyReconciler(deps: DRPolicyDeps): Reconcile {
     const { updates, ...observed }: Result =
       parsed.kind === 'valid'
         ? await turns.run({ key: parsed.spec.source.region, limit: 1 }, signal, () =>
-            enforcePolicy(
-              { ...parsed, namespace: key.namespace ?? '', name: key.name },
-              object,
-              cache,
-              deps,
-              signal,
-            ),
+            enforcePolicy({ ...parsed, namespace: key.namespace ?? '', name: key.name }, cache, deps, signal),
           )
         : { updates: conditionsOf([{ reason: 'InvalidSpec', message: parsed.message }], [undefined]) };
     const current = [...updates, ...(parsed.kind === 'valid' ? retentionConditions(parsed.spec) : [])];
@@ -109,8 +103,7 @@ export function drPolicyReconciler(deps: DRPolicyDeps): Reconcile {
 type Result = Omit<DRPolicyStatus, 'conditions'> & { readonly updates: readonly ConditionUpdate[] };
 
 async function enforcePolicy(
-  policy: PolicyObject,
-  { metadata }: KubeObject,
+  policy: PolicyObject & { readonly object: KubeObject },
   cache: PolicyCache,
   deps: DRPolicyDeps,
   signal: AbortSignal,
@@ -119,7 +112,7 @@ async function enforcePolicy(
     (await deps.cachedObjective.list(resourceOf(drScenarioKind), {}, signal)).items;
   const known = parsedScenarios(await list());
   const { source, recovery, following, inSource, inRecovery, problems } = await gatherPolicy(
-    { policy, annotations: metadata.annotations, scenarios: known, inUse: cache.inUse },
+    { policy, annotations: policy.object.metadata.annotations, scenarios: known, inUse: cache.inUse },
     deps,
     signal,
   );
@@ -139,13 +132,10 @@ async function enforcePolicy(
     const version = (of: ObjectMeta | undefined): string =>
       JSON.stringify([manifest, of?.uid, of?.generation]);
     if (cache.applied.get(name) === version(before) || before?.deletionTimestamp !== undefined) continue;
-    try {
-      const options = { fieldManager: POLICY_FIELD_MANAGER, force: true };
-      cache.applied.set(name, version((await deps.objective.apply(manifest, options, signal)).metadata));
-    } catch (error) {
-      if (!(error instanceof KubeError) || !isRejection(error)) throw error;
-      rejections.push(error.message);
-    }
+    const options = { fieldManager: POLICY_FIELD_MANAGER, force: true };
+    const applied = await orRejection(deps.objective.apply(manifest, options, signal));
+    if (applied instanceof KubeError) rejections.push(applied.message);
+    else cache.applied.set(name, version(applied.metadata));
   }
   const own = scenarios.filter(isGeneratedBy(policy));
   rejections.push(...describeProblems(own, deps.clock.now(), ({ reason }) => reason === 'InvalidSpec'));
@@ -230,24 +220,19 @@ function conditionsOf(
     ...(coverage?.objects?.entries ?? []),
   ]);
   const gaps = [...new Set(entries.filter(({ state }) => state === 'Unprotected').map(({ name }) => name))];
-  const withoutGaps: Cause & Pick<ConditionUpdate, 'status'> =
-    unread === undefined
-      ? {
-          status: 'True',
-          reason: 'Covered',
-          message: `every namespace, PVC and added object is ${coverages.some((one) => one?.namespaces.backedUp) ? 'backed up' : 'protected'} or ignored`,
-        }
-      : {
-          status: 'Unknown',
-          reason: 'ObjectsUnread',
-          message: `cluster-scoped and system objects are not known: ${unread}`,
-        };
-  const covered: typeof withoutGaps =
-    gaps.length === 0
-      ? withoutGaps
-      : { status: 'False', reason: 'NotCovered', message: `not protected: ${firstFew(gaps, 10)}` };
+  const covered = (): Cause & Pick<ConditionUpdate, 'status'> => {
+    if (coverages.includes(undefined)) return { ...ready, status: 'Unknown' };
+    if (gaps.length > 0)
+      return { status: 'False', reason: 'NotCovered', message: `not protected: ${firstFew(gaps, 10)}` };
+    if (unread !== undefined) {
+      const message = `cluster-scoped and system objects are not known: ${unread}`;
+      return { status: 'Unknown', reason: 'ObjectsUnread', message };
+    }
+    const message = `every namespace, PVC and added object is ${coverages.some((one) => one?.namespaces.backedUp) ? 'backed up' : 'protected'} or ignored`;
+    return { status: 'True', reason: 'Covered', message };
+  };
   return [
     { type: 'Ready', status: problem === undefined ? 'True' : 'False', ...ready },
-    { type: 'Covered', ...(coverages.includes(undefined) ? { ...ready, status: 'Unknown' } : covered) },
+    { type: 'Covered', ...covered() },
   ];
 }

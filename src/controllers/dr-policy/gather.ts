@@ -3,6 +3,7 @@
 import type { ObjectMeta } from '../../api/object.ts';
 import { drPolicyKind, type Following } from '../../api/v1alpha1/dr-policy.ts';
 import type { DRPolicyReason } from '../../api/v1alpha1/reasons/dr-policy.ts';
+import { indexBy } from '../../domain/base/alike.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
 import { isSystemNamespace } from '../../domain/graph/selection/cluster-supplied.ts';
 import { allows, remedyOf, toUse } from '../../domain/records/access/grant.ts';
@@ -30,6 +31,7 @@ import { type PolicyObject, parsedPolicies } from '../../domain/views/region/pla
 import { FENCE_READ_TIMEOUT } from '../../recovery/fencing/fence.ts';
 import { grantOf } from '../../system/kube/confined-cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
+import { orError } from '../../system/runtime/deadline.ts';
 import type { Deps } from '../deps.ts';
 import { regionFacts } from '../dr-execution/gather.ts';
 import { answerWithin } from '../optional-read.ts';
@@ -88,7 +90,8 @@ export async function gatherPolicy(
   const regenerated = new Set(moved.map(({ name }) => name));
   const { used, ...followed } = await follow(
     period,
-    { inSource: source?.namespaces ?? [], regenerated },
+    source?.namespaces ?? [],
+    regenerated,
     inputs,
     deps,
     signal,
@@ -116,6 +119,7 @@ export async function gatherPolicy(
   return { ...followed, source, inSource, problems };
 }
 
+const unavailable = (message: string): Cause => ({ reason: 'SourceUnavailable', message });
 const sourceLeft = (message: string): Cause => ({ reason: 'SourceLeft', message });
 
 interface Followed extends Omit<Gathered, 'source' | 'inSource'> {
@@ -127,10 +131,8 @@ const NOT_FOLLOWING: Followed = { following: undefined, recovery: undefined, inR
 
 async function follow(
   following: Following | undefined,
-  {
-    inSource,
-    regenerated,
-  }: { readonly inSource: readonly SourceNamespace[]; readonly regenerated: ReadonlySet<string> },
+  inSource: readonly SourceNamespace[],
+  regenerated: ReadonlySet<string>,
   inputs: PolicyInputs,
   deps: GatherDeps,
   signal: AbortSignal,
@@ -171,19 +173,14 @@ async function follow(
   const arrived = read.namespaces.filter(({ name }) =>
     naming(name).some((one) => own.has(one) && runsInRecovery(one)),
   );
-  const blocked = Map.groupBy(
-    newcomers.flatMap(({ namespace: { name }, obstacle }) =>
-      obstacle === undefined ? [] : { name, obstacle },
-    ),
-    ({ obstacle }) => obstacle,
-  );
+  const blocked = indexBy(newcomers, ({ obstacle }) => (obstacle === undefined ? [] : [obstacle]));
   return {
     following: { ...following, cluster: read.clusterUid },
     recovery: { ...read, namespaces: [...new Set([...arrived, ...created])] },
     inRecovery: [...new Set([...arrived.filter(({ hasMoved }) => hasMoved !== true), ...adopted])],
     used: new Set(read.namespaces.flatMap(({ name, isEmpty }) => (isEmpty ? [] : name))),
     problems: [...blocked].map(([obstacle, all]) => {
-      const names = all.map(({ name }) => name);
+      const names = all.map(({ namespace }) => namespace.name);
       return sourceLeft(`no scenario for ${firstFew(names, 10)} in ${region}: ${obstacle}`);
     }),
   };
@@ -271,15 +268,14 @@ async function readRegion(
   signal: AbortSignal,
 ): Promise<PolicySource | Cause> {
   const access = deps.clusters.region(region, { namespace, name });
-  if (access.kind === 'unavailable') return { reason: 'SourceUnavailable', message: access.message };
+  if (access.kind === 'unavailable') return unavailable(access.message);
   const verdict = await downVerdict(region, deps, signal);
-  if (verdict !== undefined) return { reason: 'SourceUnavailable', message: `${region} is ${verdict}` };
+  if (verdict !== undefined) return unavailable(`${region} is ${verdict}`);
   const grant = grantOf(access.cluster);
   if (grant?.rules.length === 0)
-    return {
-      reason: 'SourceUnavailable',
-      message: `RegionHealth ${region} has no access rule for scenarios in ${namespace}: ${remedyOf(grant, `{ scenariosIn: [${namespace}], namespaces: [NAMESPACES], into: [NAMESPACES], hooks: true }`)}`,
-    };
+    return unavailable(
+      `RegionHealth ${region} has no access rule for scenarios in ${namespace}: ${remedyOf(grant, `{ scenariosIn: [${namespace}], namespaces: [NAMESPACES], into: [NAMESPACES], hooks: true }`)}`,
+    );
   const owners = scenariosByNamespace(region, scenarios);
   const isLocal = (one: ScenarioObject): boolean =>
     [specOf(one).source.region, activeRegionOf(one)].includes(region);
@@ -289,13 +285,11 @@ async function readRegion(
     whyIgnored(one, spec.namespaces?.ignore) !== undefined ||
     ((tierIndexOf(one, spec) < 0 || hasScenario(owners(one.name))) &&
       inUse.get(region)?.has(one.name) === true);
-  let source: PolicySource;
-  try {
-    source = await readPolicySource(access.cluster, isKnown, deps.clock.now(), signal);
-  } catch (error) {
-    if (!(error instanceof KubeError)) throw error;
-    return { reason: 'SourceUnavailable', message: error.message };
-  }
+  const source = await orError(
+    readPolicySource(access.cluster, isKnown, deps.clock.now(), signal),
+    KubeError,
+  );
+  if (source instanceof KubeError) return unavailable(source.message);
   // What shares a namespace with a regional installation decides its coverage, so that is read each time.
   const used = source.namespaces.filter(({ isEmpty, regional }) => !isEmpty && regional === undefined);
   inUse.set(region, new Set(used.map((one) => one.name)));

@@ -6,7 +6,7 @@ import type { ReplicatorStatus } from '../../api/v1alpha1/dr-scenario-replicator
 import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
 import { type ConditionUpdate, findCondition } from '../../domain/base/conditions.ts';
 import { counted, firstFew } from '../../domain/base/first-few.ts';
-import { elapsed, formatDuration, type Instant, millis, parseDuration } from '../../domain/base/time.ts';
+import { elapsed, formatDuration, millis, parseDuration } from '../../domain/base/time.ts';
 import { currentAsOf } from '../../domain/data/points/point-age.ts';
 import { describeStore, inStoreOf } from '../../domain/data/points/point-data.ts';
 import { describeLagging } from '../../domain/data/replicators/lag.ts';
@@ -26,17 +26,14 @@ import { condition } from './condition.ts';
 import { accessDenial, type Decision, findRefusal, isFailedOver } from './decide.ts';
 import type { StatusFacts } from './feature.ts';
 import type { ScenarioInputs } from './inputs.ts';
-import type { Preview, SourceView } from './preview/preview.ts';
+import type { SourceView } from './preview/preview.ts';
 
 /** The schema's limit. A long message, such as a large cycle, is truncated so that the text after it still fits. */
 const MAX_MESSAGE_LENGTH = 4096;
 
 /** @returns undefined to keep the current condition, which an earlier capture set when it refused the spec */
-export function acceptedCondition(
-  decision: Decision,
-  capture: CaptureOutcome | undefined,
-  { generation, status }: Pick<ScenarioInputs['parsed'], 'generation' | 'status'>,
-): ConditionUpdate | undefined {
+export function acceptedCondition({ inputs, decision, capture }: StatusFacts): ConditionUpdate | undefined {
+  const { generation, status } = inputs.parsed;
   const { acceptance, effectiveSpec, acceptedGeneration, candidate } = decision;
   const isOlder = effectiveSpec !== undefined && acceptedGeneration !== generation;
   const fallbackNote =
@@ -77,7 +74,8 @@ export function protectedCondition(
       `the workload runs in ${decision.activeRegion} and is not protected there`,
     );
   const rpo = parseDuration(spec.objectives.rpo) ?? millis(0);
-  const state = rpoState(ageOf(point, now), rpo);
+  const current = point && currentAsOf(point);
+  const state = rpoState(current === undefined ? undefined : elapsed(current, now), rpo);
   if (point === undefined || state === 'none') {
     const whyNone = explainDataElsewhere(points, spec.recovery.region) ?? noPointReason(facts, spec);
     return unprotected('NoRecoveryPoint', whyNone ?? 'no recovery point has been captured and verified yet');
@@ -98,13 +96,8 @@ export function protectedCondition(
   if (state === 'held' && lagging !== undefined)
     return unprotected('ReplicatorLagging', `${lagging}. See the ReplicatorsReady condition`);
   const where = inFormerStore(point, spec);
-  if (state === 'held')
-    return condition(
-      'Protected',
-      'True',
-      'RecoveryPointVerified',
-      `${point.name} holds ${point.objects} objects${where}`,
-    );
+  const holds = `${point.name} holds ${point.objects} objects${where}`;
+  if (state === 'held') return condition('Protected', 'True', 'RecoveryPointVerified', holds);
   const message = `the newest verified recovery point, ${point.name}, is older than the RPO of ${formatDuration(rpo)}${where}`;
   return unprotected('RecoveryPointTooOld', message);
 }
@@ -118,11 +111,6 @@ function noPointReason(
     ? explainUnverifiedPoints(points, recovery.region)
     : `no recovery point has been captured and verified yet, and the store could not be searched for existing ones: ${problem}`;
 }
-
-const ageOf = (point: PointStatus | undefined, now: Instant) => {
-  const current = point === undefined ? undefined : currentAsOf(point);
-  return current === undefined ? undefined : elapsed(current, now);
-};
 
 /** A recovery point protects nothing if it is a copy of a region that the application has left. */
 export const unlessInDoubt = (protection: ConditionUpdate, doubt: Doubt | undefined): ConditionUpdate =>
@@ -151,13 +139,8 @@ function describePreview({ resources }: DRScenarioSpec, preview: SourceView | un
 }
 
 /** @returns undefined to keep the current condition */
-export function replicatedCondition(
-  decision: Decision,
-  spec: DRScenarioSpec,
-  capture: CaptureOutcome | undefined,
-  preview: Preview['result'] | undefined,
-  { conditions }: DRScenarioStatus,
-): ConditionUpdate | undefined {
+export function replicatedCondition(facts: StatusFacts, spec: DRScenarioSpec): ConditionUpdate | undefined {
+  const { inputs, decision, capture, preview } = facts;
   const caveat = capture?.encryptionProblem === undefined ? '' : `. Warning: ${capture.encryptionProblem}`;
   if (capture?.kind === 'failed') return condition('Replicated', 'False', capture.reason, capture.message);
   if (capture !== undefined) {
@@ -178,19 +161,13 @@ export function replicatedCondition(
   }
   if (decision.capture.kind === 'held')
     return condition('Replicated', 'Unknown', decision.capture.reason, decision.capture.message);
-  return afterPause(findCondition(conditions, 'Replicated'));
-}
-
-/** The reason stays until the next result, because it still explains the age of the recovery point. */
-const afterPause = (replicated: ConditionUpdate | undefined): ConditionUpdate | undefined =>
-  replicated?.status === 'Unknown'
-    ? {
-        type: replicated.type,
-        status: replicated.status,
-        reason: replicated.reason,
-        message: 'captures have resumed, and the next one has not finished yet',
-      }
+  // The reason stays until the next result, because it still explains the age of the recovery point.
+  const { status, reason } = findCondition(inputs.parsed.status.conditions, 'Replicated') ?? {};
+  const message = 'captures have resumed, and the next one has not finished yet';
+  return status === 'Unknown' && reason !== undefined
+    ? { type: 'Replicated', status, reason, message }
     : undefined;
+}
 
 /** @returns undefined unless both clusters are in one provider region */
 export function regionsCondition(
@@ -248,12 +225,8 @@ export function volumesCondition(
   if (uncopied.length === 0) return pvcs && copiedCondition(pvcs);
   const reasons = new Map(volumes.map(({ claim, reason }) => [claim, reason]));
   const texts = uncopied.map((claim) => (reasons.has(claim) ? `${claim} (${reasons.get(claim)})` : claim));
-  return condition(
-    'VolumeDataProtected',
-    'False',
-    'VolumeDataNotCopied',
-    `${firstFew(texts, 10)}: volume data is not replicated, so a recovery restores the PVC empty. Replicate the data by other means`,
-  );
+  const message = `${firstFew(texts, 10)}: volume data is not replicated, so a recovery restores the PVC empty. Replicate the data by other means`;
+  return condition('VolumeDataProtected', 'False', 'VolumeDataNotCopied', message);
 }
 
 function copiedCondition({ copied, unprotected, hasRecoveryCluster }: PvcDataSummary): ConditionUpdate {

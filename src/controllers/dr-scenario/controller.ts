@@ -3,11 +3,7 @@
  * publishes the status. Slow work runs in the background jobs of jobs.ts, so a reconcile never waits for a region.
  */
 import { textAt } from '../../api/fields.ts';
-import {
-  type DRScenarioSpec,
-  type DRScenarioStatus,
-  drScenarioKind,
-} from '../../api/v1alpha1/dr-scenario.ts';
+import { type DRScenarioStatus, drScenarioKind } from '../../api/v1alpha1/dr-scenario.ts';
 import type { DRScenarioEventReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
 import { between, type Millis, millis, tick } from '../../domain/base/time.ts';
 import { afterAttempt, type PastCaptures } from '../../domain/executions/protection/past-captures.ts';
@@ -23,10 +19,10 @@ import {
 } from '../../system/kube/controller/reconciler.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { throttledLog } from '../../system/kube/watch/watch-log.ts';
-import { isRejection } from '../../system/request-outcome.ts';
+import { orRejection } from '../../system/request-outcome.ts';
 import { publishStatus } from '../resources.ts';
 import type { IsForeign } from '../shard.ts';
-import type { CaptureEnd, CaptureSubject } from './capture/capture.ts';
+import type { CaptureEnd } from './capture/capture.ts';
 import { unpreparedAfter } from './capture/database-poller.ts';
 import { recordGraph } from './capture/graph-record.ts';
 import { type Context, type DRScenarioDeps, resetReplication } from './context.ts';
@@ -180,20 +176,16 @@ async function publish(
   const wanted = statusFor(inputs, decision, outcome, now);
   const status = await syncRecoveryPoints(inputs, wanted, outcome, deps, now, signal);
   await recordGraph(object, sourceViewOf(outcome.capture, outcome.preview)?.record, deps, signal);
-  try {
-    await publishStatus(deps.objective, drScenarioKind, object, storedStatus(status), signal);
-    return status;
-  } catch (error) {
-    if (!(error instanceof KubeError) || !isRejection(error) || error.code === 'NotFound') throw error;
-    const { namespace = '', name } = object.metadata;
-    const message = `the status of this scenario is out of date, because the API server rejected the update: ${error.message}`;
-    deps.log.error(
-      { scenario: `${namespace}/${name}`, error: error.message },
-      'the API server rejected the status update',
-    );
-    deps.events.record(object, 'Warning', 'StatusRefused' satisfies DRScenarioEventReason, message);
-    return undefined;
-  }
+  const result = await orRejection(
+    publishStatus(deps.objective, drScenarioKind, object, storedStatus(status), signal),
+  );
+  if (!(result instanceof KubeError)) return status;
+  if (result.code === 'NotFound') throw result;
+  const fields = { scenario: keyText(object.metadata), error: result.message };
+  deps.log.error(fields, 'the API server rejected the status update');
+  const message = `the status of this scenario is out of date, because the API server rejected the update: ${result.message}`;
+  deps.events.record(object, 'Warning', 'StatusRefused' satisfies DRScenarioEventReason, message);
+  return undefined;
 }
 
 /**
@@ -226,20 +218,19 @@ function scheduleCapture(run: Run, { jobs, engines }: DRScenarioDeps): CaptureEn
   }
   if (ended === undefined && capture.kind === 'now') {
     const { deadline, length } = capture;
-    jobs.captures.request(key, { ...captureSubject(run, effectiveSpec), deadline, length });
+    const { parsed } = inputs;
+    const written = parsed.kind === 'valid' ? parsed.spec : undefined;
+    const candidate = decision.candidate && {
+      spec: decision.candidate,
+      written,
+      generation: parsed.generation,
+    };
+    const accepted = {
+      spec: effectiveSpec,
+      written: decision.accepted,
+      generation: decision.acceptedGeneration,
+    };
+    jobs.captures.request(key, { inputs, ...accepted, candidate, deadline, length });
   }
   return ended;
-}
-
-function captureSubject({ inputs, decision }: Run, spec: DRScenarioSpec): CaptureSubject {
-  const { candidate, accepted, acceptedGeneration } = decision;
-  const { parsed } = inputs;
-  const written = parsed.kind === 'valid' ? parsed.spec : undefined;
-  return {
-    inputs,
-    spec,
-    written: accepted,
-    generation: acceptedGeneration,
-    candidate: candidate && { spec: candidate, written, generation: parsed.generation },
-  };
 }

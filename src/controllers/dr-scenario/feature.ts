@@ -47,7 +47,7 @@ export type FeatureJob = Pick<BackgroundJobs<never, unknown>, 'cancel' | 'reconc
 export interface Findings {
   readonly maintenance?: MaintenanceResult | undefined;
   /** The preview of a suspended scenario. */
-  readonly preview?: Preview['result'] | undefined;
+  readonly preview?: Preview | undefined;
   /** The points in the store that are not listed. Undefined until a search has finished. */
   readonly discovered?: Discovered | undefined;
   readonly integrity?: IntegrityResult | undefined;
@@ -82,7 +82,7 @@ export interface StatusPart {
   /** An omitted field keeps its value, and an undefined one is removed. */
   readonly fields?: Partial<DRScenarioStatus>;
   /** A condition without an update is kept. Updates are ignored while no spec is in effect. */
-  readonly conditions: readonly (ConditionUpdate | undefined)[];
+  readonly conditions?: readonly (ConditionUpdate | undefined)[];
   /** The types of the conditions to remove unless they have an update. */
   readonly removes?: readonly string[];
   /** Unlike a condition, one that is omitted is removed. */

@@ -60,21 +60,18 @@ export const isNewScenario = ({ parsed: { status }, executions }: ScenarioInputs
   (status.recoveryPoint ?? status.placement ?? status.replication?.lastFinishedAt) === undefined &&
   executions.length === 0;
 
-export interface Pacing {
-  /** @returns false if the scenario must wait. It is queued again when there is room. */
-  admit(key: string): boolean;
-  /** Call after every reconcile, because a scenario that was queued again may be gone or no longer new. */
-  finish(key: string): void;
-}
+export type Pacing = ReturnType<typeof createPacing>;
 
-export function createPacing(queue: Pick<WorkQueue, 'add'>): Pacing {
+export function createPacing(queue: Pick<WorkQueue, 'add'>) {
   const [admitted, waiting] = [new Set<string>(), new Set<string>()];
   return {
-    admit(key) {
+    /** @returns false if the scenario must wait. It is queued again when there is room. */
+    admit(key: string): boolean {
       (admitted.has(key) || admitted.size < AT_ONCE ? admitted : waiting).add(key);
       return admitted.has(key);
     },
-    finish(key) {
+    /** Call after every reconcile, because a scenario that was queued again may be gone or no longer new. */
+    finish(key: string): void {
       const [next] = waiting;
       if (!admitted.delete(key) || next === undefined) return;
       waiting.delete(next);

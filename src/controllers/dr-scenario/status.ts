@@ -175,8 +175,8 @@ function conditionUpdates(
   key: KeyState,
   parts: readonly StatusPart[],
 ): readonly ConditionUpdate[] {
-  const { inputs, decision, capture, preview, points } = facts;
-  const accepted = acceptedCondition(decision, capture, inputs.parsed);
+  const { inputs, decision, points } = facts;
+  const accepted = acceptedCondition(facts);
   const { effectiveSpec: spec } = decision;
   if (spec === undefined) return accepted === undefined ? [] : [accepted];
   return [
@@ -187,10 +187,10 @@ function conditionUpdates(
         lacksRecoveryCluster(inputs, spec),
       ),
     failoverCondition(decision, key.problem),
-    replicatedCondition(decision, spec, capture, preview, inputs.parsed.status),
+    replicatedCondition(facts, spec),
     regionsCondition(inputs, spec),
     sourceIntactCondition(inputs, vanished, points, setAside),
-    ...parts.flatMap(({ conditions }) => conditions),
+    ...parts.flatMap(({ conditions = [] }) => conditions),
   ].filter((update) => update !== undefined);
 }
 

@@ -7,7 +7,6 @@ import {
   between,
   type Clock,
   elapsed,
-  type Instant,
   type Millis,
   millis,
   seconds,
@@ -19,14 +18,11 @@ import {
   type FailoverLimits,
   HOUR,
   orderQueue,
-  type QueueFacts,
   type QueueOrder,
   queueWaitOf,
-  type StartedFailover,
 } from '../../domain/executions/failover-queue/order.ts';
 import {
   priorityOf,
-  type QueueSnapshot,
   queueSnapshotOf,
   type Start,
   type Verdicts,
@@ -56,49 +52,6 @@ interface FailoverQueueState {
   readonly called: Map<string, Tick>;
   /** The executions that have been allowed to read their recovery point. */
   readonly preparing: Set<string>;
-}
-
-/**
- * Records changes from the snapshot and drops entries that no longer matter.
- * @param heldBack the failovers that wait for their turn, and are therefore not stalled
- */
-function updateQueueState(
-  { started, called, preparing }: FailoverQueueState,
-  snapshot: QueueSnapshot,
-  now: Instant,
-  tick: Tick,
-  heldBack: Pick<ReadonlySet<string>, 'has'>,
-): void {
-  for (const [key, start] of snapshot.started) {
-    const known = started.get(key);
-    const isUnchanged = known !== undefined && known.progress === start.progress && !heldBack.has(key);
-    started.set(key, { ...start, changed: isUnchanged ? known.changed : tick });
-  }
-  for (const [key, { startedAt }] of started) {
-    const isPast = !snapshot.started.has(key) && elapsed(startedAt, now) >= HOUR;
-    if (isPast || snapshot.refused.has(key)) started.delete(key);
-  }
-  const queued = new Set(snapshot.candidates.map(({ key }) => key));
-  for (const entries of [called, preparing])
-    for (const key of entries.keys()) if (!queued.has(key)) entries.delete(key);
-}
-
-function queueFactsOf(
-  { started, called }: FailoverQueueState,
-  { candidates }: QueueSnapshot,
-  tick: Tick,
-): Pick<QueueFacts, 'begun' | 'candidates'> {
-  return {
-    begun: [...started.values()].map(
-      ({ startedAt, progress, changed }): StartedFailover => ({
-        startedAt,
-        stillFor: progress === undefined ? undefined : between(changed, tick),
-      }),
-    ),
-    candidates: candidates
-      .filter(({ key }) => !started.has(key))
-      .map((candidate) => ({ ...candidate, calledFor: between(called.get(candidate.key) ?? tick, tick) })),
-  };
 }
 
 export interface FailoverQueueDeps {
@@ -202,8 +155,9 @@ interface Requester extends Candidate {
   readonly verdicts: Verdicts;
 }
 
+/** Records the changes that the watches show, drops the entries that no longer matter, and orders the queue. */
 function evaluateQueue(
-  state: FailoverQueueState,
+  { started, called, preparing }: FailoverQueueState,
   { watched, limits, clock, workloadThrottle, order }: FailoverQueueDeps,
   requester?: Requester,
 ): QueueOrder {
@@ -212,16 +166,28 @@ function evaluateQueue(
     order().get(keyText(scenario.metadata))?.priority ?? priorityOf(scenario);
   const snapshot = queueSnapshotOf(watched.scenarios(), watched.executions(), verdicts, rank);
   const [now, tick] = [clock.now(), clock.tick()];
+  // The failovers that wait for their turn are not stalled.
   const heldBack = workloadThrottle.heldBack();
-  updateQueueState(state, snapshot, now, tick, heldBack);
-  const { begun, candidates } = queueFactsOf(state, snapshot, tick);
-  const others = candidates.filter(({ key }) => key !== requester?.key);
-  const own = requester === undefined ? [] : [{ ...requester, calledFor: millis(0) }];
-  return orderQueue({
-    limits,
-    begun,
-    candidates: [...others, ...own],
-    heldBackPriority: Math.max(...heldBack.values()),
-    now,
-  });
+  for (const [key, start] of snapshot.started) {
+    const known = started.get(key);
+    const isUnchanged = known !== undefined && known.progress === start.progress && !heldBack.has(key);
+    started.set(key, { ...start, changed: isUnchanged ? known.changed : tick });
+  }
+  for (const [key, { startedAt }] of started) {
+    const isPast = !snapshot.started.has(key) && elapsed(startedAt, now) >= HOUR;
+    if (isPast || snapshot.refused.has(key)) started.delete(key);
+  }
+  const queued = new Set(snapshot.candidates.map(({ key }) => key));
+  for (const entries of [called, preparing])
+    for (const key of entries.keys()) if (!queued.has(key)) entries.delete(key);
+
+  const begun = [...started.values()].map(({ startedAt, progress, changed }) => ({
+    startedAt,
+    stillFor: progress === undefined ? undefined : between(changed, tick),
+  }));
+  const others = snapshot.candidates
+    .filter(({ key }) => !started.has(key) && key !== requester?.key)
+    .map((candidate) => ({ ...candidate, calledFor: between(called.get(candidate.key) ?? tick, tick) }));
+  const candidates = requester === undefined ? others : [...others, { ...requester, calledFor: millis(0) }];
+  return orderQueue({ limits, begun, candidates, heldBackPriority: Math.max(...heldBack.values()), now });
 }

@@ -7,7 +7,6 @@ import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
 import { parseJson, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
-import { FIELD_MANAGER } from '../../api/ownership.ts';
 import { notifyEvent } from '../../api/v1alpha1/dr-scenario-notify.ts';
 import type { RecordedIds } from '../../domain/views/notify/deduplicate.ts';
 import type { Incidents } from '../../domain/views/notify/incidents.ts';
@@ -15,6 +14,7 @@ import { OUTCOMES } from '../../domain/views/notify/notification.ts';
 import type { OutboxEntry } from '../../domain/views/notify/outbox.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { CONFIG_MAPS } from '../../system/kube/resource-types.ts';
+import { applyConfigMap } from '../resources.ts';
 
 export const LEDGER_NAME = 'antipode-notifications';
 
@@ -72,8 +72,10 @@ export function createLedger({ objective, namespace }: LedgerDeps): Ledger {
     records = before;
     const after = update(before);
     if (isDeepStrictEqual(before, after)) return before;
-    const object = configMapOf(namespace, after);
-    await objective.apply(object, { fieldManager: FIELD_MANAGER, force: true }, signal);
+    const data = Object.fromEntries(
+      Object.entries(after).map(([key, value]) => [key, JSON.stringify(value)]),
+    );
+    await applyConfigMap(objective, { metadata: { name: LEDGER_NAME, namespace }, data }, signal);
     records = after;
     return after;
   };
@@ -93,18 +95,5 @@ function recordsIn(object: KubeObject | undefined): Records {
     told: told.safeParse(valueOf('told')).data ?? {},
     letters: letters.safeParse(valueOf('letters')).data ?? [],
     incidents: incidents.safeParse(valueOf('incidents')).data ?? {},
-  };
-}
-
-function configMapOf(namespace: string, records: Records): KubeObject {
-  return {
-    apiVersion: 'v1',
-    kind: 'ConfigMap',
-    metadata: { name: LEDGER_NAME, namespace },
-    data: {
-      told: JSON.stringify(records.told),
-      letters: JSON.stringify(records.letters),
-      incidents: JSON.stringify(records.incidents),
-    },
   };
 }

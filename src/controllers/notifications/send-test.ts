@@ -5,7 +5,6 @@
  */
 
 import type { KubeObject } from '../../api/object.ts';
-import { FIELD_MANAGER } from '../../api/ownership.ts';
 import {
   TEST_RESULT_KEY,
   type TestAnswer,
@@ -30,7 +29,7 @@ import type { AddressesOf } from '../../system/dns/resolver.ts';
 import { done, keyText, type Next } from '../../system/kube/controller/reconciler.ts';
 import { CONFIG_MAPS } from '../../system/kube/resource-types.ts';
 import type { Deps, Watched } from '../deps.ts';
-import { ownerReference } from '../resources.ts';
+import { applyConfigMap, ownerReference } from '../resources.ts';
 import { isAdmittedAnywhere, type NotifyOptions } from './audience.ts';
 import type { Connect } from './connect.ts';
 import { postIncident } from './incidents.ts';
@@ -65,15 +64,9 @@ export async function sendTest(key: string, deps: TestDeps, signal: AbortSignal)
   const place = testResultKey(scenario?.metadata, deps.namespace);
   const before = testResultOf(await deps.objective.get(CONFIG_MAPS, place, signal));
   if (before?.id === request.id && before.answers !== undefined) return done;
-  const publish = (result: TestResult) => {
-    const configMap = {
-      apiVersion: 'v1',
-      kind: 'ConfigMap',
-      metadata: { ...place, ...(scenario && { ownerReferences: [ownerReference(scenario)] }) },
-      data: { [TEST_RESULT_KEY]: JSON.stringify(result) },
-    };
-    return deps.objective.apply(configMap, { fieldManager: FIELD_MANAGER, force: true }, signal);
-  };
+  const metadata = { ...place, ...(scenario && { ownerReferences: [ownerReference(scenario)] }) };
+  const publish = (result: TestResult) =>
+    applyConfigMap(deps.objective, { metadata, data: { [TEST_RESULT_KEY]: JSON.stringify(result) } }, signal);
   // If the result cannot be written, fail before sending. Otherwise every retry would page someone.
   await publish({ id: request.id });
   await publish({ id: request.id, answers: await answersTo(request, scenario, deps, signal) });

@@ -66,49 +66,35 @@ export async function deliverToWebhook(
   const isChat = format.delivery === 'chat';
   const due = isChat ? digestsOf(pending) : pending.map((news): Digest => [news]);
   let problem: string | undefined;
-  for (let first = 0; first < due.length; first += BATCH_SIZE) {
-    const sent = await send(due.slice(first, first + BATCH_SIZE), subscription, format, deps, signal);
-    await settle(sent.accepted);
-    if (isChat) for (const news of sent.accepted) recent.set(topicOf(news), now);
-    problem = sent.problem ?? problem;
-    if (sent.isUnavailable) break;
+  let isUnavailable = false;
+  for (let first = 0; first < due.length && !isUnavailable; first += BATCH_SIZE) {
+    const connection = await deps.connect(subscription, signal);
+    if (connection.kind === 'unusable') return connection.message;
+    const accepted: StatusNotification[] = [];
+    for (const digest of due.slice(first, first + BATCH_SIZE)) {
+      const posted = await postNotice(
+        format,
+        combined(digest),
+        receiver,
+        connection,
+        deps.clock.now(),
+        signal,
+      );
+      if (posted.kind === 'taken') accepted.push(...digest);
+      else problem = posted.message;
+      // A receiver that rejects one notification may accept the next. An unavailable one accepts none.
+      isUnavailable = posted.kind === 'away';
+      if (isUnavailable) break;
+      if (posted.kind === 'refused')
+        deps.log.warn(
+          { receiver: subscription.key, id: digest[0].id, answer: posted.excerpt },
+          'a notification was refused',
+        );
+    }
+    await settle(accepted);
+    if (isChat) for (const news of accepted) recent.set(topicOf(news), now);
   }
   return problem ?? done;
-}
-
-interface Sent {
-  readonly accepted: readonly StatusNotification[];
-  /** Undefined if all were accepted. */
-  readonly problem: string | undefined;
-  /** The receiver is unavailable, so the remaining notifications are not attempted now. */
-  readonly isUnavailable: boolean;
-}
-
-async function send(
-  digests: readonly Digest[],
-  subscription: Subscription,
-  format: StreamFormat,
-  { connect, clock, log }: WebhookDeps,
-  signal: AbortSignal,
-): Promise<Sent> {
-  const accepted: StatusNotification[] = [];
-  const connection = await connect(subscription, signal);
-  if (connection.kind === 'unusable') return { accepted, problem: connection.message, isUnavailable: true };
-  let problem: string | undefined;
-  for (const digest of digests) {
-    const { receiver } = subscription;
-    const posted = await postNotice(format, combined(digest), receiver, connection, clock.now(), signal);
-    if (posted.kind === 'taken') accepted.push(...digest);
-    else problem = posted.message;
-    // A receiver that rejects one notification may accept the next. An unavailable one accepts none.
-    if (posted.kind === 'away') return { accepted, problem, isUnavailable: true };
-    if (posted.kind === 'refused')
-      log.warn(
-        { receiver: subscription.key, id: digest[0].id, answer: posted.excerpt },
-        'a notification was refused',
-      );
-  }
-  return { accepted, problem, isUnavailable: false };
 }
 
 /** Sends one event in the receiver's format. */

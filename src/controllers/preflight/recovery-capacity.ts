@@ -17,7 +17,7 @@ import type { OpenPoint } from '../../replication/engine.ts';
 import { normalize } from '../../replication/objects/normalize.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { sharedClient } from '../../system/kube/confined-cluster.ts';
-import { KubeError } from '../../system/kube/errors.ts';
+import { ifPermitted } from '../../system/kube/requests.ts';
 
 export interface RecoveryCapacity extends NodeCheck {
   /** The checks that were skipped, with the reason. */
@@ -43,10 +43,10 @@ export async function checkRecoveryCapacity(
   ]);
   const newKeys = new Set(added.map(({ key }) => key));
   // Without the Pod list, count only new workloads: the Pods of existing ones may already be running.
-  const counted = pods.kind === 'read' ? demands : demands.filter(({ key }) => newKeys.has(key));
+  const counted = pods.denial === undefined ? demands : demands.filter(({ key }) => newKeys.has(key));
   const hasNoNodes =
-    autoscaling === undefined && demands.length > 0 && nodes.kind === 'read' && nodes.items.length === 0;
-  const canCheckNodes = nodes.kind === 'read' && pods.kind === 'read' && !hasNoNodes;
+    autoscaling === undefined && demands.length > 0 && nodes.denial === undefined && nodes.items.length === 0;
+  const canCheckNodes = (nodes.denial ?? pods.denial) === undefined && !hasNoNodes;
   const capacities = canCheckNodes ? nodeCapacities(nodes.items, pods.items, demands) : [];
   const placed = canCheckNodes ? demands : [];
   const onNodes =
@@ -61,12 +61,12 @@ export async function checkRecoveryCapacity(
     ...onNodes,
     findings: [
       ...onNodes.findings,
-      ...(quotas.kind === 'read'
-        ? quotaFindings(quotas.items, created, counted, pods.kind === 'read' ? pods.items : [], restored)
+      ...(quotas.denial === undefined
+        ? quotaFindings(quotas.items, created, counted, pods.items, restored)
         : []),
     ],
     hasNoNodes,
-    unchecked: [nodes, pods, quotas].flatMap((result) => (result.kind === 'denied' ? [result.message] : [])),
+    unchecked: [nodes, pods, quotas].flatMap(({ denial }) => denial ?? []),
   };
 }
 
@@ -78,22 +78,10 @@ export const demandsOfPoint = (point: OpenPoint, admitted?: DryRunProgress['pods
     admitted,
   );
 
-type ListResult =
-  | { readonly kind: 'read'; readonly items: readonly KubeObject[] }
-  | { readonly kind: 'denied'; readonly message: string };
-
-async function listIfAllowed(
-  kind: 'Node' | 'Pod' | 'ResourceQuota',
-  isNeeded: boolean,
-  cluster: Cluster,
-  signal: AbortSignal,
-): Promise<ListResult> {
-  if (!isNeeded) return { kind: 'read', items: [] };
-  try {
-    const type = await cluster.typeFor({ apiVersion: 'v1', kind }, signal);
-    return { kind: 'read', items: type === undefined ? [] : (await cluster.list(type, {}, signal)).items };
-  } catch (error) {
-    if (!(error instanceof KubeError && error.code === 'Forbidden')) throw error;
-    return { kind: 'denied', message: error.message };
-  }
+function listIfAllowed(kind: string, isNeeded: boolean, cluster: Cluster, signal: AbortSignal) {
+  const list = async (): Promise<{ readonly items: readonly KubeObject[]; readonly denial?: string }> => {
+    const type = isNeeded ? await cluster.typeFor({ apiVersion: 'v1', kind }, signal) : undefined;
+    return type === undefined ? { items: [] } : cluster.list(type, {}, signal);
+  };
+  return ifPermitted(list, (denial) => ({ items: [], denial }));
 }

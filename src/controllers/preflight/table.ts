@@ -5,11 +5,9 @@
 
 import type { FindingReason } from '../../api/v1alpha1/dr-scenario-feasibility.ts';
 import type { MissingDependency } from '../../domain/data/platform/missing-dependency.ts';
-import type { Observation } from '../../domain/records/journal/reducer.ts';
 import type { Finding } from '../../domain/records/scenario/feasibility-finding.ts';
 import { deployerFindings } from '../../recovery/gitops/deployer-findings.ts';
 import { finalizerFindings, swapFindings } from '../../recovery/pvc-restore/preflight.ts';
-import type { RestoreContext } from '../dr-execution/steps/in-region.ts';
 import { checkNoSplit } from '../dr-execution/steps/replica-sets.ts';
 import {
   discardedData,
@@ -26,6 +24,8 @@ import {
   checkSource,
   checkStore,
   checkUncopiedData,
+  type Guard,
+  inSource,
 } from './checks/guards.ts';
 import { regrantedAccess, undeletablePvcs, unstoppableLeftovers } from './checks/leftovers.ts';
 import { checkDatabases, deployersOfReverted, newestPointWarnings, refusedPods } from './checks/restore.ts';
@@ -51,12 +51,9 @@ type CheckRow = { readonly [O in Occasion]: Check<Inputs[O], Report<O>> | 'skip'
 /** A move remembers which stages have passed. Only `access` runs despite `spec.skipPreflight`. */
 export const STAGES = ['access', 'target', 'source', 'platform'] as const;
 
-/** A guard has its own message, and may make the execution wait. It runs once all rows before it have passed. */
-type Guard = Check<RestoreContext, Observation | undefined> | 'skip';
-
 type GuardRow =
-  | { readonly stage: 'access'; readonly move: Guard; readonly restore: Guard }
-  | { readonly stage: (typeof STAGES)[number]; readonly move: Guard; readonly restore: 'skip' };
+  | { readonly stage: 'access'; readonly move: Guard | 'skip'; readonly restore: Guard | 'skip' }
+  | { readonly stage: (typeof STAGES)[number]; readonly move: Guard | 'skip'; readonly restore: 'skip' };
 
 const blocks =
   <Input, T>(check: Check<Input, readonly T[]>) =>
@@ -81,7 +78,7 @@ const TABLE: Record<string, Row> & Record<CheckedReason, Row> = {
   StoreNotWritable: { stage: 'access', move: checkStore, restore: 'skip' },
   MoveChecksDenied: { stage: 'access', move: checkMoveChecks, restore: 'skip' },
   UnfinishedSwap: { stage: 'access', move: checkNoSwap, restore: checkNoSwap },
-  UncopiedData: { stage: 'access', move: checkUncopiedData, restore: 'skip' },
+  UncopiedData: { stage: 'access', move: inSource(checkUncopiedData), restore: 'skip' },
   NothingToRestore: { ...SKIP, restore: warns(newestPointWarnings) },
   PartialDatabase: { ...SKIP, restore: checkDatabases },
   TransformFails: { ...SKIP, periodic: blocks(transformFindings) },
@@ -119,10 +116,10 @@ const TABLE: Record<string, Row> & Record<CheckedReason, Row> = {
   NeedsNewNodes: { ...SKIP, periodic: warns(({ capacity: { scaleUp } }) => (scaleUp ? [scaleUp] : [])) },
   DependsOnSourceRegion: { ...SKIP, periodic: checkSourceRegion },
   UnprovisionablePvcs: { stage: 'target', move: checkPvcClasses, restore: 'skip' },
-  SplitInSource: { stage: 'source', move: checkNoSplit, restore: 'skip' },
-  DeletedInSource: { stage: 'source', move: checkSource, restore: 'skip' },
+  SplitInSource: { stage: 'source', move: inSource(checkNoSplit), restore: 'skip' },
+  DeletedInSource: { stage: 'source', move: inSource(checkSource), restore: 'skip' },
   // The periodic check compares the platforms on a schedule of its own: see feasibility/platform.ts.
-  ControllerMissing: { stage: 'platform', move: checkPlatform, restore: 'skip' },
+  ControllerMissing: { stage: 'platform', move: inSource(checkPlatform), restore: 'skip' },
 };
 
 export const CHECKS: readonly CheckRow[] = Object.values(TABLE).flatMap((row) => ('stage' in row ? [] : row));

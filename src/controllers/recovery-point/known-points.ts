@@ -13,8 +13,9 @@ import { type RecoveryPointStatus, recoveryPointKind } from '../../api/v1alpha1/
 import { awaitsConfirmation, keptPoints } from '../../domain/data/points/last-good-data.ts';
 import { asHistory, isOfSource, isSameStore, isVerified } from '../../domain/data/points/point-data.ts';
 import { newestVerified } from '../../domain/executions/protection/verified-points.ts';
+import type { ScenarioName } from '../../replication/scenario.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
-import { KubeError } from '../../system/kube/errors.ts';
+import { unlessCode, unlessForbidden } from '../../system/kube/requests.ts';
 import { resourceOf } from '../resources.ts';
 
 export interface KnownPoints {
@@ -45,24 +46,16 @@ export interface Accepted {
 /** @returns undefined if the CRD is not installed or readable. @throws KubeError */
 export async function readPointObjects(
   objective: Pick<Cluster, 'list'>,
-  scenario: { readonly namespace: string; readonly name: string },
+  scenario: ScenarioName,
   signal: AbortSignal,
 ): Promise<readonly KubeObject[] | undefined> {
   const options = {
     namespace: scenario.namespace,
     labelSelector: `${SCENARIO_LABEL}=${scenarioLabel(scenario)}`,
   };
-  try {
-    return (await objective.list(resourceOf(recoveryPointKind), options, signal)).items;
-  } catch (error) {
-    if (isNotServed(error)) return undefined;
-    throw error;
-  }
+  const list = objective.list(resourceOf(recoveryPointKind), options, signal);
+  return (await unlessForbidden(unlessCode(list, 'NotFound', undefined), undefined))?.items;
 }
-
-/** Whether the CRD is missing or RBAC denies access. */
-export const isNotServed = (error: unknown): boolean =>
-  error instanceof KubeError && (error.code === 'NotFound' || error.code === 'Forbidden');
 
 /**
  * @param objects undefined if the CRD is not installed or readable
@@ -70,11 +63,7 @@ export const isNotServed = (error: unknown): boolean =>
  */
 export function knownPoints(
   objects: readonly KubeObject[] | undefined,
-  {
-    recoveryPoints = [],
-    missingPoints = [],
-    vanished,
-  }: Pick<DRScenarioStatus, 'recoveryPoints' | 'missingPoints' | 'vanished'>,
+  { recoveryPoints = [], missingPoints = [], vanished }: DRScenarioStatus,
   accepted: Accepted | undefined,
 ): KnownPoints {
   if (objects === undefined) return { offered: recoveryPoints, missing: missingPoints, objects };
@@ -85,49 +74,24 @@ export function knownPoints(
   const offered: PointStatus[] = [];
   const missing: MissingPoint[] = [];
   for (const name of new Set([...listed.keys(), ...lost.keys(), ...known.keys()])) {
-    const state = stateOf(
-      { name, object: known.get(name), listed: listed.get(name), lost: lost.get(name) },
-      accepted,
+    const [object, inStatus] = [known.get(name), listed.get(name)];
+    if (object?.status.missing === true || (lost.has(name) && inStatus === undefined)) {
+      // Deleting the object of a missing point dismisses it.
+      if (object?.isDeleted !== true)
+        missing.push({ ...factsOf(object?.status, accepted?.store), ...lost.get(name), name });
+      continue;
+    }
+    const point = newer(inStatus, object && pointFromStatus(name, object.status, accepted?.store));
+    // Only its object exists, and has no status yet.
+    if (point === undefined) continue;
+    offered.push(
+      isOfSource({ ...object?.status, ...point }, accepted?.sourceRegion) ? point : asHistory(point),
     );
-    if (state.kind === 'Offered') offered.push(state.point);
-    if (state.kind === 'History') offered.push(asHistory(state.point));
-    if (state.kind === 'Missing') missing.push(state.point);
   }
   // A point can be removed while a capture compares with it. Listing it gives it an object to confirm the loss on.
   const present = new Set([...offered, ...missing].map(({ name }) => name));
   missing.unshift(...kept.filter((name) => !present.has(name)).map((name) => ({ name })));
   return { offered: withoutDeleted(offered, known), missing, objects: known };
-}
-
-/** The records of one point: its object, and its entries in `status.recoveryPoints` and `status.missingPoints`. */
-interface PointRecords {
-  readonly name: string;
-  readonly object: PointObject | undefined;
-  readonly listed: PointStatus | undefined;
-  readonly lost: MissingPoint | undefined;
-}
-
-type PointState =
-  | { readonly kind: 'Offered'; readonly point: PointStatus }
-  /** It was captured in a region that is no longer the source. */
-  | { readonly kind: 'History'; readonly point: PointStatus }
-  | { readonly kind: 'Missing'; readonly point: MissingPoint }
-  /** It is missing, and its object has been deleted. */
-  | { readonly kind: 'Dismissed' }
-  /** Only its object exists, and has no status yet. */
-  | { readonly kind: 'Unpublished' };
-
-function stateOf({ name, object, listed, lost }: PointRecords, accepted: Accepted | undefined): PointState {
-  const isMissing = object?.status.missing === true || (lost !== undefined && listed === undefined);
-  if (isMissing && object?.isDeleted === true) return { kind: 'Dismissed' };
-  if (isMissing)
-    return { kind: 'Missing', point: { ...factsOf(object?.status, accepted?.store), ...lost, name } };
-  const point = newer(listed, object && pointFromStatus(name, object.status, accepted?.store));
-  if (point === undefined) return { kind: 'Unpublished' };
-  return {
-    kind: isOfSource({ ...object?.status, ...point }, accepted?.sourceRegion) ? 'Offered' : 'History',
-    point,
-  };
 }
 
 /**

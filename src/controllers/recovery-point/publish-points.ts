@@ -5,7 +5,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { definedFields } from '../../api/fields.ts';
-import type { KubeObject } from '../../api/object.ts';
+import { isPresent, type KubeObject } from '../../api/object.ts';
 import { FIELD_MANAGER, SCENARIO_LABEL, scenarioLabel } from '../../api/ownership.ts';
 import { truncateToSchema } from '../../api/truncate.ts';
 import { API_VERSION } from '../../api/v1alpha1/common.ts';
@@ -18,16 +18,19 @@ import {
   recoveryPointStatus,
 } from '../../api/v1alpha1/recovery-point.ts';
 import { elapsed, fromRfc3339, minutes } from '../../domain/base/time.ts';
+import type { ScenarioName } from '../../replication/scenario.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { keyText } from '../../system/kube/controller/reconciler.ts';
 import { KubeError } from '../../system/kube/errors.ts';
+import { removeExactly } from '../../system/kube/requests.ts';
+import { orError } from '../../system/runtime/deadline.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';
 import type { Deps } from '../deps.ts';
 import { publishStatus, resourceOf } from '../resources.ts';
 import type { KnownPoints, PointObject } from './known-points.ts';
 
 export interface DesiredPoints {
-  readonly scenario: { readonly namespace: string; readonly name: string };
+  readonly scenario: ScenarioName;
   readonly offered: readonly PointStatus[];
   readonly missing: readonly MissingPoint[];
   /** The store of the points that do not name one. */
@@ -51,37 +54,29 @@ export async function publishPoints(
   const desired = [
     ...wanted.offered,
     ...wanted.missing.map((point) => ({ ...point, missing: true as const })),
-  ].map((point) => ({ name: point.name, known: objects.get(point.name), status: statusOf(point, wanted) }));
+  ];
   const names = new Set(desired.map(({ name }) => name));
   const dropped = [...objects.values()].filter(
-    ({ object: { metadata } }) => metadata.deletionTimestamp === undefined && !names.has(metadata.name),
+    ({ object }) => isPresent(object) && !names.has(object.metadata.name),
   );
   const steps = [
-    ...desired.map(
-      ({ name, known, status }) =>
-        () =>
-          publishPoint(name, known, status, wanted, deps, signal),
-    ),
+    ...desired.map((point) => () => publishPoint(point, objects.get(point.name), wanted, deps, signal)),
     ...dropped.map((point) => () => drop(point, deps.objective, signal)),
   ];
   await inParallel(steps, CONCURRENCY, async (step) => {
-    try {
-      await step();
-    } catch (error) {
-      if (!(error instanceof KubeError) || signal.aborted) throw error;
+    const result = await orError(step(), KubeError, signal);
+    if (result instanceof KubeError)
       deps.log.warn(
-        { scenario: keyText(wanted.scenario), error: error.message },
+        { scenario: keyText(wanted.scenario), error: result.message },
         'cannot write a RecoveryPoint',
       );
-    }
   });
 }
 
 async function publishPoint(
-  name: string,
+  { name, store: ownStore, ...facts }: MissingPoint & { readonly missing?: true },
   known: PointObject | undefined,
-  status: RecoveryPointStatus,
-  { scenario, stored }: DesiredPoints,
+  { scenario, store, stored }: DesiredPoints,
   { objective }: PublishDeps,
   signal: AbortSignal,
 ): Promise<void> {
@@ -99,9 +94,12 @@ async function publishPoint(
     spec: { scenario: scenario.name, ...(held === undefined ? {} : { keep: held }) },
   };
   const object = known?.object ?? (await objective.create(manifest, signal));
-  const sourceRegion = status.sourceRegion ?? known?.status.sourceRegion;
+  const { claims = 0, claimsWithData = 0, bytes, sourceRegion = known?.status.sourceRegion } = facts;
   const fittedStatus = truncateToSchema(recoveryPointStatus, {
-    ...status,
+    ...facts,
+    store: ownStore ?? store,
+    ...(claims === 0 ? {} : { data: `${claimsWithData}/${claims}` }),
+    ...(bytes === undefined ? {} : { size: sizeOf(bytes) }),
     ...definedFields({ sourceRegion }),
   });
   if (known === undefined || needsUpdate(known.status, fittedStatus))
@@ -121,24 +119,9 @@ function needsUpdate(before: RecoveryPointStatus, now: RecoveryPointStatus): boo
 
 /** Deletes only the object. The data is pruned later, or stays in a previous store. @throws KubeError */
 async function drop({ object }: PointObject, objective: Cluster, signal: AbortSignal): Promise<void> {
-  const { namespace = '', name, uid } = object.metadata;
   const type = resourceOf(recoveryPointKind);
-  await objective.mergePatch(type, { namespace, name }, { metadata: { finalizers: null } }, signal);
-  await objective.remove(type, { namespace, name }, signal, uid === undefined ? {} : { uid });
-}
-
-function statusOf(
-  point: MissingPoint & { readonly missing?: true },
-  { store }: DesiredPoints,
-): RecoveryPointStatus {
-  const { name: _name, store: ownStore, ...facts } = point;
-  const { claims = 0, claimsWithData = 0, bytes } = point;
-  return {
-    ...facts,
-    store: ownStore ?? store,
-    ...(claims === 0 ? {} : { data: `${claimsWithData}/${claims}` }),
-    ...(bytes === undefined ? {} : { size: sizeOf(bytes) }),
-  };
+  await objective.mergePatch(type, object.metadata, { metadata: { finalizers: null } }, signal);
+  await removeExactly(objective, type, object, signal);
 }
 
 const UNITS = ['', 'Ki', 'Mi', 'Gi', 'Ti'] as const;

@@ -5,7 +5,11 @@
  */
 
 import type { KubeObject } from '../../api/object.ts';
-import { type DRScenarioSpec, drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
+import {
+  type DRScenarioSpec,
+  type DRScenarioStatus,
+  drScenarioSpec,
+} from '../../api/v1alpha1/dr-scenario.ts';
 import type { RecoveryPointReason } from '../../api/v1alpha1/reasons/recovery-point.ts';
 import {
   POINT_FINALIZER,
@@ -13,15 +17,17 @@ import {
   recoveryPointKind,
 } from '../../api/v1alpha1/recovery-point.ts';
 import { seconds } from '../../domain/base/time.ts';
-import { awaitsConfirmation } from '../../domain/data/points/last-good-data.ts';
-import { inStoreOf } from '../../domain/data/points/point-data.ts';
+import { awaitsConfirmation, keptPoints } from '../../domain/data/points/last-good-data.ts';
+import { inStoreOf, isVerified } from '../../domain/data/points/point-data.ts';
 import { mayDelete, type Permit } from '../../domain/executions/deletion/may-delete.ts';
-import type { ScenarioIdentity } from '../../replication/scenario.ts';
+import type { ScenarioIdentity, ScenarioName } from '../../replication/scenario.ts';
 import type { Cluster, ResourceType } from '../../system/kube/cluster.ts';
 import { after, done, keyText, type Next } from '../../system/kube/controller/reconciler.ts';
-import { KubeError } from '../../system/kube/errors.ts';
+import { ifPermitted } from '../../system/kube/requests.ts';
 import { CRDS, NAMESPACES } from '../../system/kube/resource-types.ts';
+import { orError } from '../../system/runtime/deadline.ts';
 import { StoreError } from '../../system/store/store.ts';
+import { departurePoint } from '../departure-point.ts';
 import type { Deps } from '../deps.ts';
 import { executionsOf, pointsUsedBy } from '../executions.ts';
 import { resourceOf } from '../resources.ts';
@@ -33,28 +39,14 @@ export interface RemovalDeps extends Deps<'objective' | 'clusters' | 'engine' | 
   readonly removed: Set<string>;
 }
 
-export interface ScenarioView {
-  /** The name of the point that was restored when the application left a region. */
-  readonly departure?: string | undefined;
-  readonly uid: string;
-  /** The accepted spec, if there is one. */
-  readonly spec: DRScenarioSpec | undefined;
-  /** Names of the points that its status lists. */
-  readonly listed: ReadonlySet<string>;
-  /** Names of the points from before an unconfirmed loss. */
-  readonly kept: readonly string[];
-  /** Names of the verified points. */
-  readonly verified: ReadonlySet<string>;
-}
-
 export interface Point {
   readonly object: KubeObject;
   readonly status: RecoveryPointStatus;
   /** The reason in `spec.keep`. */
   readonly keep: string | undefined;
-  readonly scenarioKey: { readonly namespace: string; readonly name: string };
+  readonly scenarioKey: ScenarioName;
   /** Undefined if the scenario has been deleted. */
-  readonly scenario: ScenarioView | undefined;
+  readonly scenario: { readonly object: KubeObject; readonly status: DRScenarioStatus } | undefined;
 }
 
 const RETRY_SOON = after(seconds(2));
@@ -66,25 +58,20 @@ export async function removePoint(point: Point, deps: RemovalDeps, signal: Abort
     status.foreign === true ? FOREIGN_MESSAGE : await cascadeReason(object, deps.objective, signal);
   if (kept !== undefined) return release(point, 'DataKept', kept, deps, signal);
   const { name } = object.metadata;
-  const isHeld = scenario !== undefined && awaitsConfirmation(name, keep, scenario.kept);
-  const isListed = isOffered(point);
-  if (!isHeld && isListed && !isLast(point)) return RETRY_SOON;
+  const isHeld = scenario !== undefined && awaitsConfirmation(name, keep, keptPoints(scenario.status));
+  const isListed = listedIn(scenario?.status).includes(name);
+  const isLast = (scenario?.status.recoveryPoints ?? []).filter(isVerified).every((one) => one.name === name);
+  // The scenario drops a deleted point from its list at its next reconcile, unless it is the last verified one.
+  if (!isHeld && isListed && !isLast) return RETRY_SOON;
   const need = await reasonInUse(point, deps.objective, signal);
   const verdict = mayDelete(name, { kind: 'Point', isHeld, isListed, need });
   if (!verdict.isGranted) return wait(point, verdict.because, deps, signal);
-  try {
-    return await deleteData(point, verdict, deps, signal);
-  } catch (error) {
-    if (!(error instanceof StoreError) || signal.aborted) throw error;
-    return wait(point, error.message, deps, signal);
-  }
+  const next = await orError(deleteData(point, verdict, deps, signal), StoreError, signal);
+  return next instanceof StoreError ? wait(point, next.message, deps, signal) : next;
 }
 
-/** The scenario drops a deleted point from its list at its next reconcile, unless it is the last verified one. */
-const isOffered = ({ object, scenario }: Point): boolean =>
-  scenario?.listed.has(object.metadata.name) === true;
-const isLast = ({ object, scenario }: Point): boolean =>
-  [...(scenario?.verified ?? [])].every((name) => name === object.metadata.name);
+const listedIn = ({ recoveryPoints = [], missingPoints = [] }: DRScenarioStatus = {}): readonly string[] =>
+  [...recoveryPoints, ...missingPoints].map(({ name }) => name);
 
 const FOREIGN_MESSAGE =
   'the recovery point belongs to another objective cluster, so its data is kept. Delete it from that cluster';
@@ -102,12 +89,11 @@ async function cascadeReason(
       ? `${type.kind} ${name} is being deleted, so the stored data is kept`
       : undefined;
   };
-  try {
-    return (await checkParent(NAMESPACES, namespace)) ?? (await checkParent(CRDS, crdName));
-  } catch (error) {
-    if (!(error instanceof KubeError) || error.code !== 'Forbidden') throw error;
-    return `the data is kept, because Antipode cannot check whether the namespace or the CRD is being deleted: ${error.message}`;
-  }
+  return ifPermitted(
+    async () => (await checkParent(NAMESPACES, namespace)) ?? checkParent(CRDS, crdName),
+    (denial) =>
+      `the data is kept, because Antipode cannot check whether the namespace or the CRD is being deleted: ${denial}`,
+  );
 }
 
 /** Why the point is still needed, according to the current state of the objective cluster. */
@@ -117,7 +103,7 @@ async function reasonInUse(
   signal: AbortSignal,
 ): Promise<string | undefined> {
   const { name } = object.metadata;
-  if (scenario?.departure === name)
+  if (scenario !== undefined && departurePoint(scenario.status) === name)
     return 'a failback needs it, so it is kept until the application moves again';
   const { inUse, undecided } = pointsUsedBy(await executionsOf(scenarioKey, objective, signal), []);
   const user = inUse.get(name) ?? undecided;
@@ -145,7 +131,7 @@ async function deleteData(
 ): Promise<Next> {
   const { object, scenarioKey, scenario, status } = point;
   const { name } = object.metadata;
-  const spec = inStoreOf(scenario?.spec ?? specOf(status), status.store);
+  const spec = inStoreOf(scenario?.status.acceptedSpec ?? specOf(status), status.store);
   const engine = deps.engine(spec, scenarioKey);
   const manifest =
     scenario === undefined ? await deps.points(spec, scenarioKey).manifest(name, signal) : undefined;
@@ -153,7 +139,7 @@ async function deleteData(
     const message = `the data is kept, because it is a Velero backup and DRScenario ${scenarioKey.name} no longer exists. Remove it with \`velero backup delete ${name}\``;
     return release(point, 'DataKept', message, deps, signal);
   }
-  const uid = scenario?.uid ?? manifest?.scenario.uid ?? '';
+  const uid = scenario?.object.metadata.uid ?? manifest?.scenario.uid ?? '';
   deps.removed.add(`${scenarioKey.namespace}/${name}`);
   if (!(await engine.remove({ ...scenarioKey, uid }, permit, signal)))
     return release(point, 'DataKept', FOREIGN_MESSAGE, deps, signal);
@@ -183,7 +169,7 @@ async function deleteVolumeData(
 ): Promise<string | undefined> {
   if (status.claimsWithData === 0) return undefined;
   const others = (await readPointObjects(objective, identity, signal)) ?? [];
-  const listed = new Set([...(scenario?.listed ?? []), ...others.map(({ metadata }) => metadata.name)]);
+  const listed = new Set([...listedIn(scenario?.status), ...others.map(({ metadata }) => metadata.name)]);
   listed.delete(object.metadata.name);
   const regions = new Set([spec.source.region, spec.recovery.region]);
   const problems = await Promise.all(

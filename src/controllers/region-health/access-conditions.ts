@@ -70,7 +70,7 @@ const WRONG_HOST_REASONS: ReadonlySet<RegionHealthReason> = new Set([
 
 /** Kubeconfigs are often generated on the machine that hosts the cluster, where a loopback address works. */
 function loopbackRemedy(server: string): string {
-  const host = URL.canParse(`https://${server}`) ? new URL(`https://${server}`).hostname : server;
+  const host = URL.parse(`https://${server}`)?.hostname ?? server;
   if (!/^(localhost|.*\.localhost|127\..*|0\.0\.0\.0|\[::1?\])$/.test(host)) return '';
   return `. The kubeconfig uses the loopback address ${host}, which points to Antipode's own Pod or host: set server to an address that is reachable from there (for a kind cluster, use \`kind get kubeconfig --internal\`)`;
 }
@@ -99,26 +99,17 @@ function credentials({ access, controlPlane }: RegionCheckResults, now: Instant)
       message: `the ${identity.provider} token is not being renewed: ${identity.problem}. From ${toRfc3339(end.at)}, Antipode cannot replicate from, restore to or fence this region. Repair the identity, or run kubectl dr region add ${access.cluster.name} --context CONTEXT --auth token`,
     };
   const isCurrent = identity !== undefined || end === undefined || elapsed(now, end.at) > warningPeriod(end);
-  if (isCurrent && controlPlane.kind === 'silent' && controlPlane.reason === 'Unauthorized')
-    return {
-      type,
-      status: 'Unknown',
-      reason: 'Unauthorized',
-      message: 'the API server rejects the credentials, although they have not expired',
-    };
-  if (identity !== undefined)
-    return update(
-      type,
-      'True',
-      'CredentialsCurrent',
-      `the ${identity.provider} token is renewed automatically`,
-    );
-  if (end === undefined)
-    return update(type, 'True', 'CredentialsCurrent', 'the credentials have no known expiry');
+  if (isCurrent && controlPlane.kind === 'silent' && controlPlane.reason === 'Unauthorized') {
+    const message = 'the API server rejects the credentials, although they have not expired';
+    return update(type, 'Unknown', 'Unauthorized', message);
+  }
+  const current = (message: string): Update => update(type, 'True', 'CredentialsCurrent', message);
+  if (identity !== undefined) return current(`the ${identity.provider} token is renewed automatically`);
+  if (end === undefined) return current('the credentials have no known expiry');
   const left = elapsed(now, end.at);
   const expiry = `the kubeconfig's ${end.of} ${left > 0 ? 'expires' : 'expired'} at ${toRfc3339(end.at)}`;
   const remedy = `For a token that does not expire, run kubectl dr region add ${access.cluster.name} --context CONTEXT`;
-  if (isCurrent) return update(type, 'True', 'CredentialsCurrent', `${expiry}. ${remedy}`);
+  if (isCurrent) return current(`${expiry}. ${remedy}`);
   const message = `${expiry}. Without valid credentials, Antipode cannot replicate from or restore to this region. ${remedy}`;
   return update(type, 'False', left > 0 ? 'CredentialsExpireSoon' : 'CredentialsExpired', message);
 }

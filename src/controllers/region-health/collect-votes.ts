@@ -70,6 +70,12 @@ export function collectVotes(
   };
   const count = countVotes(ballot);
   const { kind, available, message } = quorumAvailability(ballot);
+  const views = ballot.voters.map((voter) => ({
+    name: voter.name,
+    standing: voter.standing,
+    verdict: voter.view?.verdict,
+    message: voter.message,
+  }));
   const condition = { type: QUORATE, ...CONDITIONS[kind], message };
   return {
     ...own,
@@ -78,7 +84,7 @@ export function collectVotes(
     verdict: count.verdict,
     message: explainCount(ballot, count, own.isolated ? own.message : own.raw.message),
     withheld: count.verdict === 'Failed' || condition.status === 'True' ? undefined : message,
-    quorum: { status: quorumStatus(ballot, available), condition, lostFor: count.lostFor },
+    quorum: { status: { required: rules.required, available, views }, condition, lostFor: count.lostFor },
   };
 }
 
@@ -106,14 +112,3 @@ function viewOf({ spec }: ValidSubject, own: Decision, cluster: string | undefin
     message: observation.message,
   };
 }
-
-const quorumStatus = ({ voters, required }: Ballot, available: number): QuorumStatus => ({
-  required,
-  available,
-  views: voters.map(({ name, standing, view, message }) => ({
-    name,
-    standing,
-    verdict: view?.verdict,
-    message,
-  })),
-});

@@ -152,30 +152,21 @@ export async function checkControlPlane(
 
 /** Also true if RBAC denies listing Pods. @throws KubeError */
 async function mayNeedNodes(cluster: Cluster, signal: AbortSignal): Promise<boolean> {
-  const pods = await unlessForbidden(
-    cluster.list(PODS, { keep: needsNode, isUrgent: true }, signal),
-    undefined,
-  );
+  const list = cluster.list(PODS, { keep: needsNode, isUrgent: true }, signal);
+  const pods = await unlessForbidden(list, undefined);
   return pods === undefined || pods.items.length > 0;
 }
 
 function explain(error: unknown): ControlPlaneCheck {
   if (error instanceof DeadlineExceededError)
     return { ...EXPLANATIONS.Unreachable, kind: 'silent', detail: error.message };
-  if (error instanceof KubeError && error.otherCluster !== undefined)
-    return {
-      kind: 'answers',
-      nodes: [],
-      cluster: { client: undefined, uid: error.otherCluster },
-      isRefused: true,
-    };
-  if (error instanceof KubeError) return { ...explanationOf(error), kind: 'silent', detail: error.message };
-  throw error;
-}
-
-/** Unauthorized without an HTTP status means that no credentials could be obtained, so no request was sent. */
-function explanationOf({ code, status }: KubeError): Explanation {
-  return code === 'Unauthorized' && status === undefined ? NOT_QUERIED : EXPLANATIONS[code];
+  if (!(error instanceof KubeError)) throw error;
+  const { code, status, otherCluster: uid, message: detail } = error;
+  if (uid !== undefined)
+    return { kind: 'answers', nodes: [], cluster: { client: undefined, uid }, isRefused: true };
+  // Unauthorized without an HTTP status means that no credentials could be obtained, so no request was sent.
+  const explanation = code === 'Unauthorized' && status === undefined ? NOT_QUERIED : EXPLANATIONS[code];
+  return { ...explanation, kind: 'silent', detail };
 }
 
 type Explanation = Omit<Extract<ControlPlaneCheck, { kind: 'silent' }>, 'kind' | 'detail'>;
@@ -200,28 +191,20 @@ export const NOT_QUERIED: Explanation = {
   indicatesOutage: false,
 };
 
+const REJECTION = { isRejection: true, contact: true, indicatesOutage: false };
+
 const EXPLANATIONS: Readonly<Record<KubeErrorCode, Explanation>> = {
   Unreachable: { reason: 'NoAnswer', why: 'is unreachable', contact: false, indicatesOutage: true },
   UntrustedCertificate: {
+    ...REJECTION,
     reason: 'UntrustedCertificate',
-    isRejection: true,
     why: 'presents a certificate that the kubeconfig does not trust',
-    contact: true,
-    indicatesOutage: false,
   },
-  Unauthorized: {
-    reason: 'Unauthorized',
-    isRejection: true,
-    why: "rejects the operator's credentials",
-    contact: true,
-    indicatesOutage: false,
-  },
+  Unauthorized: { ...REJECTION, reason: 'Unauthorized', why: "rejects the operator's credentials" },
   Forbidden: {
+    ...REJECTION,
     reason: 'Forbidden',
-    isRejection: true,
     why: 'denies permission to list nodes or to get namespace kube-system',
-    contact: true,
-    indicatesOutage: false,
   },
   Unavailable: NOT_READY,
   TooManyRequests: { ...NOT_READY, indicatesOutage: false },

@@ -5,7 +5,7 @@
 
 import type { KubeObject } from '../../api/object.ts';
 import { type RegionHealthStatus, regionHealthKind } from '../../api/v1alpha1/region-health.ts';
-import { between, type Clock, type Millis, millis, seconds, type Tick } from '../../domain/base/time.ts';
+import { between, millis, seconds, type Tick } from '../../domain/base/time.ts';
 import type { RegionObservation } from '../../domain/executions/health/isolation.ts';
 import { isAnsweredByFenced, tenancyOf } from '../../domain/executions/health/probe-history.ts';
 import { REGION_REFRESH_INTERVAL } from '../../domain/executions/liveness/signs.ts';
@@ -76,9 +76,11 @@ export function regionHealthReconciler(deps: RegionHealthDeps): Reconcile {
     const access = deps.clusters.region(key.name);
     // The object exists, so the informer that creates the region clients will see it shortly.
     if (access.kind === 'unavailable' && access.reason === 'RegionNotFound') return after(CLIENT_RETRY_DELAY);
-    const early = timeUntilNextCheck(subject, access, states.rounds.get(key.name), deps.clock);
-    if (early !== undefined) return after(early);
-    return observe(subject, access, states, deps, signal);
+    // The controller's own status updates also trigger a reconcile, but must not cause an early check.
+    const round = states.rounds.get(key.name);
+    const isSame = round?.generation === subject.generation && round.access === identityOf(access);
+    const left = isSame ? round.pause - between(round.checkedAt, deps.clock.tick()) : 0;
+    return left > 0 ? after(millis(left)) : observe(subject, access, states, deps, signal);
   };
 }
 
@@ -103,19 +105,6 @@ async function handleUnchecked(
   for (const { type, reason, message: text } of eventsBetween(before, status))
     deps.events.record(object, type, reason, text);
   return done;
-}
-
-/** The controller's own status updates also trigger a reconcile, but must not cause an early check. */
-function timeUntilNextCheck(
-  subject: ValidSubject,
-  access: ClusterAccess,
-  round: Round | undefined,
-  clock: Clock,
-): Millis | undefined {
-  if (round === undefined || round.generation !== subject.generation) return undefined;
-  if (round.access !== identityOf(access)) return undefined;
-  const left = millis(round.pause - between(round.checkedAt, clock.tick()));
-  return left > 0 ? left : undefined;
 }
 
 /** Returns a value that changes whenever the client, or the reason it is unavailable, changes. */
@@ -144,19 +133,10 @@ async function observe(
   const fencedProbes = subject.probes.flatMap((probe) =>
     isAnsweredByFenced(probe.scenario, tenancy) ? [probe.name] : [],
   );
-  const own = decide(
-    subject,
-    { ...results, fencedProbes, hasActiveScenario: tenancy.active.length > 0 },
-    cache,
-    states.contactChecks.values(),
-    observerName,
-  );
-  const decision = collectVotes(subject, own, {
-    cluster: deps.objectiveUid,
-    readings,
-    polledAt,
-    now: clock.tick(),
-  });
+  const observed = { ...results, fencedProbes, hasActiveScenario: tenancy.active.length > 0 };
+  const own = decide(subject, observed, cache, states.contactChecks.values(), observerName);
+  const votes = { cluster: deps.objectiveUid, readings, polledAt, now: clock.tick() };
+  const decision = collectVotes(subject, own, votes);
   states.caches.set(name, decision.cache);
   if (decision.contactCheck === undefined) states.contactChecks.delete(name);
   else states.contactChecks.set(name, decision.contactCheck);
@@ -219,10 +199,8 @@ function report(
 ): void {
   const { name } = object.metadata;
   const zones = status.zones ?? [];
-  const zoneRemoved = (before.zones ?? []).some(
-    (zone) => !zones.some((current) => current.name === zone.name),
-  );
-  if (zoneRemoved) observer.forgetRegion(name);
+  if (before.zones?.some((zone) => !zones.some((current) => current.name === zone.name)))
+    observer.forgetRegion(name);
   observer.region(name, status.verdict ?? 'Unknown');
   observer.regionConditions(name, status.conditions ?? []);
   for (const zone of zones) observer.zone(name, zone.name, zone.state);

@@ -96,16 +96,13 @@ export async function checkRegion(
     probe,
     outcome: await prober(probe.target, rules.probeTimeout, signal),
   });
+  const detail = access.kind === 'unavailable' ? access.message : 'there is no client yet';
+  const notQueried: ControlPlaneCheck = { ...NOT_QUERIED, kind: 'silent', detail };
   const [controlPlane, probes] = await Promise.all([
-    access.kind === 'unavailable' || watch === undefined
-      ? notQueried(access)
+    watch === undefined
+      ? notQueried
       : checkControlPlane(watch, knownClusterUid(object), clock, rules.controlPlaneTimeout, signal),
     Promise.all(subject.probes.map(runProbe)),
   ]);
   return { at, begun, access, controlPlane, probes, acceptedUid: acceptedClusterUid(object) };
-}
-
-function notQueried(access: ClusterAccess): ControlPlaneCheck {
-  const detail = access.kind === 'unavailable' ? access.message : 'there is no client yet';
-  return { ...NOT_QUERIED, kind: 'silent', detail };
 }

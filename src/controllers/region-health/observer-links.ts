@@ -16,17 +16,7 @@ import { secretReader } from '../../system/kube/requests.ts';
 import { DeadlineExceededError, withinDeadline } from '../../system/runtime/deadline.ts';
 import { resourceOf } from '../resources.ts';
 
-export interface ObserverLinks {
-  /** Returns readings by observer name and closes links to unlisted observers. Not concurrent for one region. */
-  read(
-    region: string,
-    observers: readonly ObserverRef[],
-    timeout: Millis,
-    signal: AbortSignal,
-  ): Promise<ReadonlyMap<string, ObserverReading>>;
-  /** Closes the links of a region, or all. */
-  close(region?: string): Promise<void>;
-}
+export type ObserverLinks = ReturnType<typeof createObserverLinks>;
 
 export interface ObserverLinksDeps {
   readonly objective: Pick<Cluster, 'get'>;
@@ -46,10 +36,11 @@ interface Link {
   readonly client: Client;
 }
 
-export function createObserverLinks(deps: ObserverLinksDeps): ObserverLinks {
+export function createObserverLinks(deps: ObserverLinksDeps) {
   const links = new Set<Link>();
   return {
-    async read(region, observers, timeout, signal) {
+    /** Returns readings by observer name and closes links to unlisted observers. Not concurrent for one region. */
+    async read(region: string, observers: readonly ObserverRef[], timeout: Millis, signal: AbortSignal) {
       const names = new Set(observers.map(({ name }) => name));
       await closeWhere(links, (link) => link.region === region && !names.has(link.observer));
       const readOne = async (observer: ObserverRef): Promise<[string, ObserverReading]> => {
@@ -62,7 +53,8 @@ export function createObserverLinks(deps: ObserverLinksDeps): ObserverLinks {
       };
       return new Map(await Promise.all(observers.map(readOne)));
     },
-    close: (region) => closeWhere(links, (link) => region === undefined || link.region === region),
+    /** Closes the links of a region, or all. */
+    close: (region?: string) => closeWhere(links, (link) => region === undefined || link.region === region),
   };
 }
 

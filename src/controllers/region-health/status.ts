@@ -64,7 +64,7 @@ export function statusOf(
     observedGeneration: subject.generation,
     verdict,
     verdictSince: sinceOf(before, verdict, now),
-    ...failing(before, decision, results.at, now),
+    ...(verdict === 'Failed' && { failingSince: failingSince(before, decision, results.at, now) }),
     outage: outageStatus(before, decision),
     recoversAt: recoversAt(before, decision, now),
     lastServedAt: cache.lastServed === undefined ? undefined : toRfc3339(cache.lastServed),
@@ -204,17 +204,9 @@ function sinceOf(before: RegionHealthStatus, verdict: Verdict, now: Instant): st
 }
 
 /** A Failed verdict comes some time after the outage began. The start time is kept while the verdict lasts. */
-function failing(
-  before: RegionHealthStatus,
-  { verdict, cache, quorum }: QuorumDecision,
-  at: Tick,
-  now: Instant,
-): Pick<RegionHealthStatus, 'failingSince'> {
-  if (verdict !== 'Failed') return {};
-  if (before.verdict === 'Failed' && before.failingSince !== undefined)
-    return { failingSince: before.failingSince };
-  const age = quorum?.lostFor ?? outageAge(cache.health, at);
-  return { failingSince: toRfc3339(instant(now - age)) };
+function failingSince(before: RegionHealthStatus, decision: QuorumDecision, at: Tick, now: Instant): string {
+  if (before.verdict === 'Failed' && before.failingSince !== undefined) return before.failingSince;
+  return toRfc3339(instant(now - (decision.quorum?.lostFor ?? outageAge(decision.cache.health, at))));
 }
 
 /** Limits the writes for a region with a short interval. */
@@ -300,9 +292,13 @@ export interface RegionEvent {
 
 /** Derives Events from a status change: verdicts, zone states and failing conditions, but not counts. */
 export function eventsBetween(before: RegionHealthStatus, after: RegionHealthStatus): readonly RegionEvent[] {
-  const conditionEvents = ['Accepted', 'CredentialsCurrent', QUORATE].flatMap((type) =>
-    warningEvents(type, before, after),
-  );
+  // A condition produces a Warning if it is False and its reason has changed.
+  const conditionEvents = ['Accepted', 'CredentialsCurrent', QUORATE].flatMap((type) => {
+    const [previous, current] = [before, after].map(({ conditions }) => findCondition(conditions, type));
+    if (current?.status !== 'False' || current.reason === previous?.reason) return [];
+    const reason = WARNING_REASONS.find((known) => known === current.reason) ?? 'InvalidSpec';
+    return { type: 'Warning' as const, reason, message: current.message };
+  });
   return [...verdictEvents(before, after), ...zoneEvents(before, after), ...conditionEvents];
 }
 
@@ -331,19 +327,6 @@ function zoneEvents(before: RegionHealthStatus, after: RegionHealthStatus): read
       reason: `Zone${state}`,
       message: `zone ${name} is ${state}: ${message}`,
     }));
-}
-
-/** Returns a Warning if the condition is False and its reason has changed. */
-function warningEvents(
-  type: string,
-  before: RegionHealthStatus,
-  after: RegionHealthStatus,
-): readonly RegionEvent[] {
-  const previous = findCondition(before.conditions ?? [], type);
-  const current = findCondition(after.conditions ?? [], type);
-  if (current === undefined || current.status !== 'False' || current.reason === previous?.reason) return [];
-  const reason = WARNING_REASONS.find((known) => known === current.reason) ?? 'InvalidSpec';
-  return [{ type: 'Warning', reason, message: current.message }];
 }
 
 const WARNING_REASONS: readonly RegionHealthReason[] = [

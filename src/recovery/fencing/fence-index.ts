@@ -14,18 +14,6 @@ import { sharedRead } from '../../system/kube/shared-read.ts';
 import { FENCE_READ_TIMEOUT, type FenceTarget, readFence } from './fence.ts';
 import { fenceName, placementIn } from './policy.ts';
 
-/** Both miss a fence that was created within the last `maxAge`, and throw KubeError or DeadlineExceededError. */
-export interface FenceIndex {
-  read(place: FenceTarget, maxAge: Millis, signal: AbortSignal): Promise<Placement | undefined>;
-  /** The labels of the scenarios that have a fence for one of these namespaces. */
-  labelsIn(
-    cluster: Cluster,
-    namespaces: readonly string[],
-    maxAge: Millis,
-    signal: AbortSignal,
-  ): Promise<ReadonlySet<string>>;
-}
-
 function fencedNamespaces(policy: KubeObject) {
   const label = policy.metadata.labels?.[FENCE_LABEL];
   const [selector] = arrayAt(policy, 'spec', 'matchConstraints', 'namespaceSelector', 'matchExpressions');
@@ -67,7 +55,8 @@ export async function fencedMatcher(
     );
 }
 
-export function createFenceIndex(clock: Clock): FenceIndex {
+/** Both reads miss a fence that was created within the last `maxAge`, and throw KubeError or DeadlineExceededError. */
+export function createFenceIndex(clock: Clock) {
   const listed = sharedRead(clock, FENCE_READ_TIMEOUT, async (cluster, signal) => {
     const items = await listPolicies(cluster, signal);
     return (
@@ -78,13 +67,19 @@ export function createFenceIndex(clock: Clock): FenceIndex {
     );
   });
   return {
-    read: async (place, maxAge, signal) => {
+    read: async (place: FenceTarget, maxAge: Millis, signal: AbortSignal): Promise<Placement | undefined> => {
       const { names } = (await listed(place.cluster, maxAge, signal)) ?? {};
       return names === undefined || names.has(fenceName(place.scenario))
         ? readFence(place, signal)
         : undefined;
     },
-    labelsIn: async (cluster, namespaces, maxAge, signal) => {
+    /** The labels of the scenarios that have a fence for one of these namespaces. */
+    labelsIn: async (
+      cluster: Cluster,
+      namespaces: readonly string[],
+      maxAge: Millis,
+      signal: AbortSignal,
+    ) => {
       const { byNamespace } = (await listed(cluster, maxAge, signal)) ?? {};
       return new Set(namespaces.flatMap((name) => byNamespace?.get(name) ?? []).map(({ label }) => label));
     },

@@ -18,6 +18,7 @@ import {
   ADMISSION_POLICY_BINDINGS,
   NAMESPACES,
 } from '../../system/kube/resource-types.ts';
+import { orError } from '../../system/runtime/deadline.ts';
 import { isolate, reattachPods } from './isolate-pods.ts';
 import {
   epochMessage,
@@ -151,13 +152,8 @@ export async function unfenceRegion(
   placement: Placement,
   signal: AbortSignal,
 ): Promise<FenceOutcome> {
-  const { active } = placement;
-  return (
-    (await writeFence(place, placement, active, signal)) ?? {
-      kind: 'done',
-      message: `${active.region} is unfenced`,
-    }
-  );
+  const unwritten = await writeFence(place, placement, placement.active, signal);
+  return unwritten ?? { kind: 'done', message: `${placement.active.region} is unfenced` };
 }
 
 /** Deletes the fence, its binding first. @throws KubeError */
@@ -224,17 +220,11 @@ export async function isEnforced(
 ): Promise<boolean | undefined> {
   const template = { spec: { containers: [{ name: 'none', image: 'none' }] } };
   for (const namespace of namespaces) {
-    const metadata = { namespace, name };
-    try {
-      await cluster.create({ apiVersion: 'v1', kind: 'PodTemplate', metadata, template }, signal, {
-        dryRun: true,
-      });
-      return false;
-    } catch (error) {
-      if (!(error instanceof KubeError)) throw error;
-      if (error.message.includes('ValidatingAdmissionPolicy')) return error.message.includes(message);
-      if (error.code !== 'NotFound' && !error.message.includes('being terminated')) throw error;
-    }
+    const probe = { apiVersion: 'v1', kind: 'PodTemplate', metadata: { namespace, name }, template };
+    const answer = await orError(cluster.create(probe, signal, { dryRun: true }), KubeError);
+    if (!(answer instanceof KubeError)) return false;
+    if (answer.message.includes('ValidatingAdmissionPolicy')) return answer.message.includes(message);
+    if (answer.code !== 'NotFound' && !answer.message.includes('being terminated')) throw answer;
   }
   return undefined;
 }

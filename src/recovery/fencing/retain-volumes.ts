@@ -2,6 +2,7 @@
 
 import { arrayAt, at, textAt } from '../../api/fields.ts';
 import { controllerOf, isPresent, type KubeObject } from '../../api/object.ts';
+import { uniqueBy } from '../../domain/base/alike.ts';
 import type { ScenarioName } from '../../replication/scenario.ts';
 import { retainPvc } from '../../replication/volumes/kept-volumes.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
@@ -39,7 +40,7 @@ export async function withVolumesRetained(
   stop: (pods: readonly KubeObject[]) => Promise<void>,
   signal: AbortSignal,
 ): Promise<void> {
-  const keys = [...new Map(pods.flatMap(pvcsOf).map((key) => [keyText(key), key])).values()];
+  const keys = uniqueBy(pods.flatMap(pvcsOf), keyText);
   const namespaces = [...new Set(keys.map(({ namespace }) => namespace))];
   const listed = await outcomeOf(listIn(place.cluster, PVCS, { namespaces }, signal), signal);
   const retain = async (key: (typeof keys)[number]): Promise<void> => {

@@ -37,6 +37,7 @@ import {
 } from '../../system/kube/requests.ts';
 import { JOBS, POD_CONTROLLERS, POD_TEMPLATES, PODS } from '../../system/kube/resource-types.ts';
 import { startVm } from '../../system/kube/start-vm.ts';
+import { orError } from '../../system/runtime/deadline.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';
 import { parkWebhooks, unparkWebhooks, webhookConfigurations } from './fail-open-webhooks.ts';
 import { isIsolated } from './isolate-pods.ts';
@@ -196,13 +197,9 @@ async function skipStopHook(
   if (since !== undefined) return now === undefined || Math.abs(now - since) >= LABEL_DELAY;
   const annotations = now && { [HOOK_SKIPPED_ANNOTATION]: toRfc3339(now) };
   const patch = { metadata: { labels: { [SKIP_HOOK_LABEL]: 'true' }, annotations } };
-  try {
-    await cluster.mergePatch(PODS, metadata, patch, signal);
-    return now === undefined;
-  } catch (error) {
-    if (!(error instanceof KubeError) || error.status === undefined) throw error;
-    return true;
-  }
+  const patched = await orError(cluster.mergePatch(PODS, metadata, patch, signal), KubeError);
+  if (patched instanceof KubeError && patched.status === undefined) throw patched;
+  return patched instanceof KubeError || now === undefined;
 }
 
 function suspend(cluster: Cluster, { metadata }: KubeObject, isSuspended: boolean, signal: AbortSignal) {

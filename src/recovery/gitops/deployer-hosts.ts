@@ -3,10 +3,9 @@
 import type { Clock, Millis } from '../../domain/base/time.ts';
 import type { Destination } from '../../domain/graph/gitops/deployers.ts';
 import type { Cluster, ClusterAccess } from '../../system/kube/cluster.ts';
-import { KubeError } from '../../system/kube/errors.ts';
 import { NAMESPACES } from '../../system/kube/resource-types.ts';
 import { outcomeOf, withSecondAttempt } from '../../system/request-outcome.ts';
-import { DeadlineExceededError, withinDeadline } from '../../system/runtime/deadline.ts';
+import { withinDeadline } from '../../system/runtime/deadline.ts';
 
 export type DeployedRegion = Pick<Extract<ClusterAccess, { kind: 'available' }>, 'cluster' | 'management'>;
 
@@ -48,24 +47,18 @@ export async function inManagementCluster<T>(
   });
   if (access.kind === 'unavailable') return failed(access.message);
   const host = { cluster: access.cluster, isLocal: false, names };
-  try {
-    if (silence !== undefined)
-      await withinDeadline(clock, silence, signal, (bounded) =>
-        // Any other outcome, even a refusal, is left to `work`.
-        outcomeOf(
-          host.cluster.get(NAMESPACES, { name: 'kube-system' }, bounded, { isUrgent: true }),
-          bounded,
-        ),
-      );
-    return {
-      value: await withinDeadline(clock, time, signal, (bounded) =>
-        withSecondAttempt(() => work(host, bounded), bounded),
-      ),
-    };
-  } catch (error) {
-    signal.throwIfAborted();
-    if (error instanceof DeadlineExceededError) return failed(`${host.cluster.name} did not respond in time`);
-    if (error instanceof KubeError) return failed(error.message);
-    throw error;
-  }
+  // Any other outcome than silence, even a refusal, is left to `work`.
+  const ping = (bounded: AbortSignal) =>
+    outcomeOf(host.cluster.get(NAMESPACES, { name: 'kube-system' }, bounded, { isUrgent: true }), bounded);
+  const run = async (): Promise<T> => {
+    if (silence !== undefined) await withinDeadline(clock, silence, signal, ping);
+    return withinDeadline(clock, time, signal, (bounded) =>
+      withSecondAttempt(() => work(host, bounded), bounded),
+    );
+  };
+  const outcome = await outcomeOf(run(), signal);
+  if (outcome.kind === 'done') return { value: outcome.value };
+  return failed(
+    outcome.from === 'deadline' ? `${host.cluster.name} did not respond in time` : outcome.error.message,
+  );
 }

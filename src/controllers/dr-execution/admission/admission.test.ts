@@ -40,7 +40,8 @@ it('treats an invalid point name as nonexistent, without searching the store for
 
   const { signal } = new AbortController();
   const engine = () => ({ ...engineOf({}), importBackup });
-  const answer = await decideAdmission(world, asking, emptyCache().admission, depsOf({ engine }), signal);
+  const pass = { world, execution: asking, cache: emptyCache(), deps: depsOf({ engine }) };
+  const answer = await decideAdmission(pass, signal);
 
   expect(answer).toMatchObject({
     kind: 'refused',

@@ -12,7 +12,6 @@ import {
   wasVerified,
 } from '../../../domain/data/points/point-data.ts';
 import { newestFirst } from '../../../domain/data/points/point-order.ts';
-import type { AdmissionFacts, ScenarioFacts } from '../../../domain/executions/admission/admission-facts.ts';
 import {
   admit,
   type Refusal,
@@ -28,29 +27,24 @@ import {
   type PublishedPoint,
 } from '../../../replication/engine.ts';
 import { renamedBy } from '../../../replication/points/wanted-point.ts';
-import type { ScenarioIdentity } from '../../../replication/scenario.ts';
 import { isSegment, StoreError } from '../../../system/store/store.ts';
 import { storeSpecKey } from '../../../system/store/stores.ts';
 import { readInBackground } from '../../background-read.ts';
-import type { AdmissionState } from '../cache.ts';
 import type { Waiting } from '../decide.ts';
-import type { ExecutionDeps } from '../deps.ts';
-import type { Execution } from '../gather.ts';
+import { scenarioIdentity } from '../gather.ts';
 import { waitingFor, waitingToRead } from '../open-point.ts';
-import type { AdmissionWorld } from './gather-admission.ts';
+import type { AdmissionPass } from './gather-admission.ts';
 import type { Admitted } from './plan-execution.ts';
 
 /** @throws StoreError, ReadTimeoutError, InvalidRulesError */
 export async function decideAdmission(
-  { facts, scenarioUid }: AdmissionWorld,
-  execution: Execution,
-  state: AdmissionState,
-  deps: ExecutionDeps,
+  pass: AdmissionPass,
   signal: AbortSignal,
 ): Promise<Admitted | Waiting | Refusal> {
+  const { facts } = pass.world;
   const decided = admit(facts);
   if (decided.kind === 'admitted' || !shouldSearchStore(facts, decided)) return decided;
-  const found = await pointsInStore(facts, scenarioUid, execution, state, deps, signal);
+  const found = await pointsInStore(pass, signal);
   if (found.kind !== 'found') return found;
   const { scenario } = facts;
   return admit({ ...facts, scenario: scenario && { ...scenario, found: found.points } });
@@ -59,32 +53,27 @@ export async function decideAdmission(
 type Found = { readonly kind: 'found'; readonly points: readonly FoundPoint[] } | Waiting | Refusal;
 
 /** @throws StoreError, ReadTimeoutError, InvalidRulesError */
-async function pointsInStore(
-  { scenario }: AdmissionFacts,
-  uid: string,
-  { namespace, spec: executionSpec }: Execution,
-  state: AdmissionState,
-  deps: ExecutionDeps,
-  signal: AbortSignal,
-): Promise<Found> {
+async function pointsInStore(pass: AdmissionPass, signal: AbortSignal): Promise<Found> {
+  const { world, execution, cache, deps } = pass;
+  const { scenario } = world.facts;
   const spec = scenario?.acceptedSpec;
   if (scenario === undefined || spec === undefined) return { kind: 'found', points: [] };
-  const identity = { namespace, name: executionSpec.scenario, uid };
+  const identity = scenarioIdentity(execution, world);
   const place = deps.storePlace(spec);
-  const where = `the recovery points of ${executionSpec.scenario} in ${describeStore(place)}`;
+  const where = `the recovery points of ${identity.name} in ${describeStore(place)}`;
   const request = {
     id: JSON.stringify([storeSpecKey(place), identity]),
     what: where,
     read: (readSignal: AbortSignal) => deps.points(spec).list(identity, readSignal),
   };
-  const reading = await readInBackground(state.storedPoints, request, deps, signal);
+  const reading = await readInBackground(cache.admission.storedPoints, request, deps, signal);
   if (reading.kind === 'reading') return waitingFor(reading.problem, `listing ${where}`);
   const points = reading.value;
-  const { recoveryPoint } = executionSpec;
+  const { recoveryPoint } = execution.spec;
   const isKnown = [...scenario.points, ...points].some(({ name }) => name === recoveryPoint);
   // A name that is not a valid path segment can never exist in a store.
   if (isKnown || recoveryPoint === 'latest' || !isSegment(recoveryPoint)) return { kind: 'found', points };
-  const backup = await importNamedBackup(identity, spec, recoveryPoint, state, deps, signal);
+  const backup = await importNamedBackup(spec, pass, signal);
   return backup.kind === 'found' ? { kind: 'found', points: [...points, ...backup.points] } : backup;
 }
 
@@ -93,13 +82,11 @@ async function pointsInStore(
  * @throws StoreError, ReadTimeoutError, InvalidRulesError
  */
 async function importNamedBackup(
-  identity: ScenarioIdentity,
   spec: DRScenarioSpec,
-  name: string,
-  state: AdmissionState,
-  deps: ExecutionDeps,
+  { world, execution, cache, deps }: AdmissionPass,
   signal: AbortSignal,
 ): Promise<Found> {
+  const [identity, name] = [scenarioIdentity(execution, world), execution.spec.recoveryPoint];
   const request = {
     // The ID includes the spec because a different store or selection produces a different point.
     id: JSON.stringify([name, identity, spec]),
@@ -107,7 +94,7 @@ async function importNamedBackup(
     read: async (readSignal: AbortSignal): Promise<Imported> =>
       (await deps.points(spec).importBackup?.(name, identity, spec, readSignal)) ?? { kind: 'not-found' },
   };
-  const reading = await readInBackground(state.backup, request, deps, signal);
+  const reading = await readInBackground(cache.admission.backup, request, deps, signal);
   if (reading.kind === 'reading') return waitingToRead(reading.problem, name);
   const imported = reading.value;
   if (imported.kind === 'unusable') return refuse('NoVerifiedRecoveryPoint', imported.message);
@@ -120,34 +107,31 @@ function toFoundPoint(name: string, { manifest, digest }: PublishedPoint): Found
   return { name, sequence, capturedAt, sourceRegion, digest, dataRegion };
 }
 
-interface Search extends Pick<Admitted, 'spec'> {
-  readonly objects: readonly string[] | undefined;
-  readonly opened: OpenPoint;
-  readonly scenario: Pick<ScenarioFacts, 'points' | 'historyTransforms'> | undefined;
-}
-
 /**
  * Names the recovery point to restore from if the chosen one lacks an object, as every point after its deletion does.
  * @returns undefined if no readable point has the first object that `opened` lacks
  */
 export async function referToOtherPoint(
-  search: Search,
-  state: AdmissionState,
-  deps: ExecutionDeps,
+  opened: OpenPoint,
+  spec: DRScenarioSpec,
+  pass: AdmissionPass,
   signal: AbortSignal,
 ): Promise<Refusal | Waiting | undefined> {
+  const { cache, deps } = pass;
   const what = 'the history of recovery points';
-  const read = (readSignal: AbortSignal) => searchPoints(search, deps, readSignal);
-  const found = await readInBackground(state.objectSearch, { id: what, what, read }, deps, signal);
+  const read = (readSignal: AbortSignal) => searchPoints(opened, spec, pass, readSignal);
+  const found = await readInBackground(cache.admission.objectSearch, { id: what, what, read }, deps, signal);
   return found.kind === 'read' ? found.value : waitingFor(found.problem, `searching ${what}`);
 }
 
 async function searchPoints(
-  { objects = [], opened, spec, scenario }: Search,
-  deps: Pick<ExecutionDeps, 'points' | 'log'>,
+  opened: OpenPoint,
+  spec: DRScenarioSpec,
+  { world: { facts }, deps }: AdmissionPass,
   signal: AbortSignal,
 ): Promise<Refusal | undefined> {
-  const [missing] = unmatchedNames(objects, opened, renamedBy(spec.replication.transforms));
+  const { scenario } = facts;
+  const [missing] = unmatchedNames(facts.spec.objects ?? [], opened, renamedBy(spec.replication.transforms));
   if (missing === undefined || scenario === undefined) return undefined;
   const renamed = renamedBy(scenario.historyTransforms ?? []);
   const readable = scenario.points.filter(wasVerified).filter(isIntact);

@@ -52,7 +52,7 @@ import { regionalCopyWarnings, withRegionalCopy } from '../store-or-region.ts';
 import { decideAdmission, referToOtherPoint } from './admission.ts';
 import { checkStore } from './check-store.ts';
 import { checkNotRunBefore, runsOnlyOnce } from './earlier-run.ts';
-import { type AdmissionWorld, gatherAdmission } from './gather-admission.ts';
+import { type AdmissionPass, type AdmissionWorld, gatherAdmission } from './gather-admission.ts';
 import { waitForMissedMove } from './missed-moves.ts';
 import { type Admitted, planExecution } from './plan-execution.ts';
 
@@ -78,9 +78,10 @@ export async function beginExecution(
   if (found.kind !== 'new') return REQUEUE_NOW;
   const { execution } = found;
   const world = await gatherAdmission(execution, { ...deps, objective }, signal);
+  const pass = { world, execution, cache, deps };
   const createdAt = fromRfc3339(execution.object.metadata.creationTimestamp ?? '') ?? world.facts.now;
   const age = elapsed(createdAt, world.facts.now);
-  const decision = await decideStart(world, execution, age, cache, deps, signal);
+  const decision = await decideStart(pass, age, signal);
   const now = deps.clock.now();
   const wait = (waiting: Waiting): Promise<Next> => keepPending(execution, waiting, now, deps, signal);
   if (decision.kind === 'refused') return refuseExecution(execution, decision, deps, signal);
@@ -99,9 +100,7 @@ export async function beginExecution(
     await addMoveFinalizers(execution, deps.objective, signal);
     return REQUEUE_NOW;
   }
-  const missed = deps.mayMissMoves
-    ? await waitForMissedMove(execution, plan, world, deps, signal)
-    : undefined;
+  const missed = deps.mayMissMoves ? await waitForMissedMove(plan, pass, signal) : undefined;
   if (missed !== undefined) return wait(missed);
   cache.run.isJournalCurrent = true;
   // Publish the plan and mark the first step Running in a single write.
@@ -112,16 +111,8 @@ export async function beginExecution(
 }
 
 /** Admits and plans, without publishing. @param age how long the execution has waited. @throws KubeError */
-export async function decideStart(
-  world: AdmissionWorld,
-  execution: Execution,
-  age: Millis,
-  cache: Cache,
-  deps: ExecutionDeps,
-  signal: AbortSignal,
-): Promise<Decision> {
-  const decision = await admitAndPlan(world, execution, cache, deps, signal).catch(classifyError);
-  return waitIfTransient(world, age, decision);
+export async function decideStart(pass: AdmissionPass, age: Millis, signal: AbortSignal): Promise<Decision> {
+  return waitIfTransient(pass.world, age, await admitAndPlan(pass, signal).catch(classifyError));
 }
 
 export const CANCELLED_BEFORE_START = refuse(
@@ -153,20 +144,15 @@ export async function refuseExecution(
 }
 
 /** @throws KubeError, and the errors that `classifyError` handles */
-async function admitAndPlan(
-  world: AdmissionWorld,
-  execution: Execution,
-  cache: Cache,
-  deps: ExecutionDeps,
-  signal: AbortSignal,
-): Promise<Decision> {
+async function admitAndPlan(pass: AdmissionPass, signal: AbortSignal): Promise<Decision> {
+  const { world, execution, cache, deps } = pass;
   if (execution.spec.control?.cancelled === true) return CANCELLED_BEFORE_START;
 
-  const store = await checkStore(world, scenarioIdentity(execution, world), cache.admission, deps, signal);
+  const store = await checkStore(pass, signal);
   if (store === undefined) return waitingFor(undefined, 'checking the store for newer recovery points');
   for (;;) {
-    const known = { ...withPoints(world, store, [...cache.admission.damaged.keys()]), store };
-    const admitted = await decideAdmission(known, execution, cache.admission, deps, signal);
+    const known = { ...pass, world: withPoints(world, store, [...cache.admission.damaged.keys()]) };
+    const admitted = await decideAdmission(known, signal);
     if (admitted.kind === 'refused' && cache.admission.damaged.size > 0)
       return afterDamage(admitted, cache.admission);
     if (admitted.kind !== 'admitted') return admitted;
@@ -176,7 +162,7 @@ async function admitAndPlan(
         `${store.locked}. To restore older data instead, fail over with --point ${admitted.point.name}`,
       );
     try {
-      const decision = await readAndPlan(known, admitted, execution, cache, deps, signal);
+      const decision = await readAndPlan(admitted, store, known, signal);
       return withWarnings(decision, newerDataWarnings(world.facts, store, admitted.point.name));
     } catch (error) {
       if (!(error instanceof PointDamagedError) || !mayFallBack(execution)) throw error;
@@ -215,13 +201,12 @@ function afterDamage(refusal: Refusal, state: AdmissionState): Refusal {
 
 /** @throws the errors that `classifyError` handles */
 async function readAndPlan(
-  world: AdmissionWorld & { readonly store: StoreFacts },
   admitted: Admitted,
-  execution: Execution,
-  cache: Cache,
-  deps: ExecutionDeps,
+  { problem: storeProblem, inRegion }: StoreFacts,
+  pass: AdmissionPass,
   signal: AbortSignal,
 ): Promise<Decision> {
+  const { world, execution, cache, deps } = pass;
   const queued = deps.turns.requestPreparation(execution, world.facts);
   if (queued !== undefined) return queued;
   const { spec, point } = admitted;
@@ -234,7 +219,7 @@ async function readAndPlan(
     // An unfinished failover has already taken some of the volumes.
     mustBeComplete:
       mayFallBack(execution) && world.facts.scenario?.unfinished?.plan.pointDigest !== point.digest,
-    storeProblem: world.store.problem,
+    storeProblem,
   };
   const source = {
     points: hasTrait(execution.spec, 'mayUseRegionalCopy')
@@ -242,7 +227,7 @@ async function readAndPlan(
       : deps.points(inStore),
     store,
   };
-  const reading = await readPoint(point, source, cache, deps, signal);
+  const reading = await readPoint(point, source, pass, signal);
   if (reading.kind === 'reading') {
     const waiting = waitingToRead(reading.problem, point.name);
     const { blockingDamage: message } = cache.admission;
@@ -255,8 +240,7 @@ async function readAndPlan(
   const isUrgent =
     hasTrait(execution.spec, 'isUrgent') &&
     (world.facts.source.verdict !== 'Healthy' || execution.spec.skipPreflight === true);
-  const isStoreDown =
-    world.store.problem !== undefined && (reading.value.storeProblem ?? world.store.inRegion) !== undefined;
+  const isStoreDown = storeProblem !== undefined && (reading.value.storeProblem ?? inRegion) !== undefined;
   if (runsOnlyOnce(world.facts) && !(isUrgent && isStoreDown)) {
     const what = `the earlier reports of ${execution.spec.scenario}`;
     const read = (readSignal: AbortSignal) =>
@@ -273,8 +257,7 @@ async function readAndPlan(
   const planned = planExecution(world, admitted, opened, store, guard);
   if (planned.kind === 'planned' || planned.rule !== 'ObjectUnknown')
     return withWarnings(planned, regionalCopyWarnings(opened, use.region));
-  const search = { objects: execution.spec.objects, opened, spec, scenario: world.facts.scenario };
-  return (await referToOtherPoint(search, cache.admission, deps, signal)) ?? planned;
+  return (await referToOtherPoint(opened, spec, pass, signal)) ?? planned;
 }
 
 export const waitForApproval = ({ namespace, name }: Execution, action: string): Waiting => ({

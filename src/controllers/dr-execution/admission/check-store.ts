@@ -15,7 +15,8 @@ import { cancelRead, ReadTimeoutError, readInBackground } from '../../background
 import { knownPoints, readPointObjects } from '../../recovery-point/known-points.ts';
 import type { AdmissionState } from '../cache.ts';
 import type { ExecutionDeps } from '../deps.ts';
-import type { AdmissionWorld } from './gather-admission.ts';
+import { scenarioIdentity } from '../gather.ts';
+import type { AdmissionPass } from './gather-admission.ts';
 
 /** The admission waits only for the first check. Later ones are more patient, to tell a slow store from a lost one. */
 const TIMEOUT = { first: seconds(3), later: seconds(10) };
@@ -26,13 +27,11 @@ const LIFETIME = { listed: seconds(30), failed: seconds(5) };
 
 /** @returns undefined while the first check is in progress. @throws KubeError */
 export async function checkStore(
-  { facts }: AdmissionWorld,
-  scenario: ScenarioIdentity,
-  state: AdmissionState,
-  deps: ExecutionDeps,
+  { world, execution, cache: { admission: state }, deps }: AdmissionPass,
   signal: AbortSignal,
 ): Promise<StoreFacts | undefined> {
-  const { acceptedSpec: spec, points = [] } = facts.scenario ?? {};
+  const scenario = scenarioIdentity(execution, world);
+  const { acceptedSpec: spec, points = [] } = world.facts.scenario ?? {};
   const query = spec && newerThan(points, spec.source.region);
   if (spec === undefined || query === undefined) return { newer: [] };
   const id = JSON.stringify([scenario.uid, storeSpecKey(deps.storePlace(spec)), spec.source.region]);

@@ -17,13 +17,13 @@ import { accessProblem } from '../../../domain/records/access/spec.ts';
 import { blocks } from '../../../domain/records/journal/plan-kind.ts';
 import { oriented, reversalOf } from '../../../domain/records/scenario/reverse-replication.ts';
 import { listPublishedRecords } from '../../../recovery/dns/external-dns.ts';
-import type { Cluster } from '../../../system/kube/cluster.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
+import { orError } from '../../../system/runtime/deadline.ts';
 import { SCHEDULED_LABEL } from '../../executions.ts';
 import { knownPoints, readPointObjects } from '../../recovery-point/known-points.ts';
+import type { Cache } from '../cache.ts';
 import type { ExecutionDeps } from '../deps.ts';
-import { type Execution, otherExecutionsOf, regionFacts } from '../gather.ts';
-import { scenarioOf } from '../scenario-of.ts';
+import { type Execution, otherExecutionsOf, regionFacts, scenarioOf } from '../gather.ts';
 
 interface MoveHistory {
   /** The epoch of the new move. */
@@ -90,6 +90,14 @@ export interface AdmissionWorld {
   readonly names: readonly PublishedRecord[];
 }
 
+/** One attempt to admit an execution. */
+export interface AdmissionPass {
+  readonly world: AdmissionWorld;
+  readonly execution: Execution;
+  readonly cache: Cache;
+  readonly deps: ExecutionDeps;
+}
+
 type PublishedRecord = PublishedTargets & { readonly hostname: string };
 
 type AdmissionDeps = Pick<ExecutionDeps, 'objective' | 'accessPolicy' | 'storePlace'> & {
@@ -118,9 +126,10 @@ export async function gatherAdmission(
   const [source, recovery, names] = await Promise.all([
     regionFacts(acceptedSpec?.source.region, objective, signal),
     regionFacts(acceptedSpec?.recovery.region, objective, signal),
-    acceptedSpec === undefined || acceptedSpec.dns.records.length === 0
-      ? []
-      : readPublishedRecords(execution, objective, signal),
+    // DNS problems are only a warning, so a failure to read the records must not delay a failover.
+    acceptedSpec?.dns.records.length
+      ? orError(listPublishedRecords(objective, scenarioKey, signal), KubeError)
+      : [],
   ]);
   const whereabouts = moveHistoryOf(scenario?.status ?? {}, others, scenario?.uid);
   return {
@@ -128,7 +137,10 @@ export async function gatherAdmission(
     isScheduled: execution.object.metadata.labels?.[SCHEDULED_LABEL] === 'true',
     lastProven: scenario?.status.proven?.recoveryPoint,
     scenarioUid: scenario?.uid ?? '',
-    names,
+    names:
+      names instanceof KubeError
+        ? []
+        : names.map((one) => ({ ...one, service: `${execution.namespace}/${one.service}` })),
     whereabouts,
     facts: {
       spec: execution.spec,
@@ -148,23 +160,4 @@ export async function gatherAdmission(
       now: clock.now(),
     },
   };
-}
-
-/** DNS problems are only a warning, so a failure to read the records must not delay a failover. */
-async function readPublishedRecords(
-  { namespace, spec }: Execution,
-  objective: Cluster,
-  signal: AbortSignal,
-): Promise<readonly PublishedRecord[]> {
-  try {
-    const names = await listPublishedRecords(objective, { namespace, name: spec.scenario }, signal);
-    return names.map(({ hostname, service, targets }) => ({
-      hostname,
-      service: `${namespace}/${service}`,
-      targets,
-    }));
-  } catch (error) {
-    if (!(error instanceof KubeError)) throw error;
-    return [];
-  }
 }

@@ -16,21 +16,19 @@ import { unlessForbidden } from '../../../system/kube/requests.ts';
 import { type Answer, answerWithin } from '../../optional-read.ts';
 import type { Waiting } from '../decide.ts';
 import type { ExecutionDeps } from '../deps.ts';
-import { type ActWorld, type Execution, scenarioIdentity } from '../gather.ts';
+import { type ActWorld, scenarioIdentity } from '../gather.ts';
 import { hasReportedRun } from './earlier-run.ts';
-import type { AdmissionWorld } from './gather-admission.ts';
+import type { AdmissionPass } from './gather-admission.ts';
 
 const TIMEOUT = seconds(3);
 
 /** @returns why a new execution has to wait until its scenario has read a later move */
 export async function waitForMissedMove(
-  execution: Execution,
   plan: ExecutionPlan,
-  { facts, whereabouts = { epoch: 0 } }: AdmissionWorld,
-  deps: ExecutionDeps,
+  { world: { facts, whereabouts }, execution, deps }: AdmissionPass,
   signal: AbortSignal,
 ): Promise<Waiting | undefined> {
-  const { epoch, placement, fences = [] } = whereabouts;
+  const { epoch = 0, placement, fences = [] } = whereabouts ?? {};
   const spec = facts.scenario?.acceptedSpec;
   if (spec === undefined || !hasTrait(plan, 'changesProduction')) return undefined;
   const scenario = scenarioIdentity(execution, plan);

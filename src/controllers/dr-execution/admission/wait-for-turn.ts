@@ -2,11 +2,10 @@
  * Keeps an execution Pending, so that none of its timeouts runs: a failover while a scenario that comes first is
  * recovered, and a scheduled DR test while too many others run.
  */
-import { type Millis, seconds } from '../../../domain/base/time.ts';
+import { seconds } from '../../../domain/base/time.ts';
 import { isAutomatic } from '../../../domain/executions/admission/admit.ts';
 import { recoveringScenarios, verdictsOf } from '../../../domain/executions/failover-queue/snapshot.ts';
 import { activeRegionOf } from '../../../domain/records/scenario/facts.ts';
-import type { Dependency } from '../../../domain/records/scenario/order.ts';
 import { awaitedScenario } from '../../../domain/views/region/awaited.ts';
 import { after, keyText, type Next } from '../../../system/kube/controller/reconciler.ts';
 import { SCHEDULED_LABEL } from '../../executions.ts';
@@ -21,17 +20,11 @@ import { publish } from '../status.ts';
  */
 const MAX_CONCURRENT_TESTS = 3;
 
-export interface DrTestSlots {
-  /** Takes a slot unless the execution already has one. @returns the reason to wait, or undefined to proceed */
-  take(execution: Execution): Waiting | undefined;
-  /** Releases the slot of an ended execution, given as `namespace/name`. */
-  end(name: string): void;
-}
-
-export function createDrTestSlots(): DrTestSlots {
+export function createDrTestSlots() {
   const running = new Set<string>();
   return {
-    take: (execution) => {
+    /** Takes a slot unless the execution already has one. @returns the reason to wait, or undefined to proceed */
+    take: (execution: Execution): Waiting | undefined => {
       const name = keyText(execution);
       const isScheduled = execution.object.metadata.labels?.[SCHEDULED_LABEL] === 'true';
       if (isScheduled && running.size >= MAX_CONCURRENT_TESTS && !running.has(name))
@@ -44,16 +37,22 @@ export function createDrTestSlots(): DrTestSlots {
       if (execution.spec.kind === 'Test') running.add(name);
       return undefined;
     },
-    end: (name) => void running.delete(name),
+    /** Releases the slot of an ended execution, given as `namespace/name`. */
+    end: (name: string): void => void running.delete(name),
   };
 }
 
-interface Wait {
-  readonly awaited: Pick<Dependency, 'key' | 'evidence'>;
-  readonly retryAfter: Millis;
-}
-
-function waitOf({ namespace, spec, object }: Execution, { region, clock }: ExecutionDeps): Wait | undefined {
+/**
+ * Keeps a failover Pending while a scenario that comes first is recovered, so that none of its timeouts runs.
+ * @returns undefined if the execution may go on to its admission. @throws KubeError
+ */
+export async function awaitDependency(
+  execution: Execution,
+  deps: ExecutionDeps,
+  signal: AbortSignal,
+): Promise<Next | undefined> {
+  const { namespace, spec, object } = execution;
+  const { region, clock } = deps;
   // A group orders its own members.
   const isSingleFailover = spec.kind === 'Failover' && spec.partOf === undefined;
   if (region === undefined || !isSingleFailover || spec.skipPreflight === true) return undefined;
@@ -80,26 +79,12 @@ function waitOf({ namespace, spec, object }: Execution, { region, clock }: Execu
     waitedMillis: clock.now() - createdAt,
     createdAt,
   });
-  return awaited && { awaited, retryAfter: seconds(1 + order.size / 200) };
-}
-
-/**
- * Keeps a failover Pending while a scenario that comes first is recovered, so that none of its timeouts runs.
- * @returns undefined if the execution may go on to its admission. @throws KubeError
- */
-export async function awaitDependency(
-  execution: Execution,
-  deps: ExecutionDeps,
-  signal: AbortSignal,
-): Promise<Next | undefined> {
-  const wait = waitOf(execution, deps);
-  if (wait === undefined) return undefined;
-  const { namespace, spec } = execution;
-  const { awaited, retryAfter } = wait;
+  if (awaited === undefined) return undefined;
+  const retryAfter = seconds(1 + order.size / 200);
   const waitsFor = awaited.key.startsWith(`${namespace}/`) ? awaited.key : 'a scenario in another namespace';
   const message = `waiting for the failover of ${waitsFor} (${awaited.evidence}). To start without it: kubectl dr failover ${spec.scenario} -n ${namespace} --skip-preflight`;
   const waiting = { kind: 'waiting', reason: 'WaitsForDependency', message, retryAfter } as const;
-  const status = waitingStatus(execution, waiting, deps.clock.now());
+  const status = waitingStatus(execution, waiting, clock.now());
   await publish(execution, { ...status, waitsFor }, deps, signal);
   return after(retryAfter);
 }

@@ -99,7 +99,7 @@ async function checkMember(
     const execution = memberOf(step, pass);
     const admission = await gatherAdmission(execution, deps, signal);
     const age = between(work.since, deps.clock.tick());
-    const decision = await decideStart(admission, execution, age, work.cache, deps, signal);
+    const decision = await decideStart({ world: admission, execution, cache: work.cache, deps }, age, signal);
     const spec = admission.facts.scenario?.acceptedSpec;
     if (decision.kind === 'refused')
       return { kind: 'failed', message: `refused (${decision.rule}): ${decision.message}` };
@@ -126,7 +126,7 @@ async function checkMember(
       acceptedSpec: spec,
     };
   }
-  const { steps } = await runSteps(work.world, false, work.cache, deps, signal);
+  const { steps } = await runSteps({ world: work.world, cache: work.cache, deps }, false, signal);
   const prepare = steps.find(({ id }) => id === PREPARE);
   // A journal in which a later step has started must never be kept, because the next pass would run that step.
   if (prepare?.phase === 'Running') {

@@ -3,7 +3,7 @@
 import { truncate } from '../../../api/truncate.ts';
 import type { DRExecutionStatus, StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
-import { alike } from '../../../domain/base/alike.ts';
+import { alike, uniqueBy } from '../../../domain/base/alike.ts';
 import { type ConditionUpdate, withConditions } from '../../../domain/base/conditions.ts';
 import { counted, firstFew, firstLines } from '../../../domain/base/first-few.ts';
 import {
@@ -107,11 +107,7 @@ const mayHaveLeftWrites = ({ step, status, earlier = [] }: Member): boolean =>
   [status, ...earlier].some((attempt) => rolledBackWrites(attempt?.steps) !== undefined);
 
 /** Prefixes a text with the first few scenarios that it applies to. */
-function attributed(
-  text: string | undefined,
-  scenarios: readonly { readonly key: string }[],
-  limit: number,
-): string {
+function attributed(text: string | undefined, scenarios: readonly { key: string }[], limit: number): string {
   const keys = scenarios.map(({ key }) => key);
   return `${firstFew(keys, limit)}: ${text}`;
 }
@@ -191,7 +187,7 @@ function groupReport(members: readonly Member[], startedAt: number, isLossUnknow
       ),
     );
   // The last attempt of each scenario has its result.
-  const results = [...new Map(reports.map((report) => [report.key, report])).values()];
+  const results = uniqueBy(reports, ({ key }) => key);
   const loss = totalOf([
     ...results.map(reportedLoss),
     ...(isLossUnknown || results.length === 0 ? [UNKNOWN] : []),

@@ -29,7 +29,7 @@ import { DEFAULT_AT_ONCE, isDueFor, knownNamespaces, SLOT_TIME } from '../../../
 import type { ScenarioName } from '../../../replication/scenario.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
 import { createIfAbsent } from '../../../system/kube/requests.ts';
-import { isRejection } from '../../../system/request-outcome.ts';
+import { orRejection } from '../../../system/request-outcome.ts';
 import { inParallel } from '../../../system/runtime/parallel.ts';
 import { executionsOf } from '../../executions.ts';
 import { parsedScenarios } from '../../region-order.ts';
@@ -209,13 +209,8 @@ export async function startMember(
     (await pass.deps.objective.get(EXECUTIONS, object.metadata, signal)) === undefined
   )
     return { kind: 'failed', message: `not started, because ${neededBy} needs it and has not moved` };
-  try {
-    await createIfAbsent(object, pass.deps.objective, signal);
-    return started;
-  } catch (error) {
-    if (!(error instanceof KubeError) || !isRejection(error)) throw error;
-    return { kind: 'failed', message: error.message };
-  }
+  const created = await orRejection(createIfAbsent(object, pass.deps.objective, signal));
+  return created instanceof KubeError ? { kind: 'failed', message: created.message } : started;
 }
 
 /**

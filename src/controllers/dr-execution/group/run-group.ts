@@ -24,6 +24,7 @@ import { DEFAULT_AT_ONCE, dueMembers, isQueuedMember } from '../../../domain/vie
 import { removeDrTest } from '../../../recovery/dr-test/remove.ts';
 import { after, done, type Next } from '../../../system/kube/controller/reconciler.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
+import { orError } from '../../../system/runtime/deadline.ts';
 import { inParallel } from '../../../system/runtime/parallel.ts';
 import { hasFinalizer, setFinalizer } from '../../resources.ts';
 import { keepPending, refuseExecution, waitForApproval } from '../admission/begin.ts';
@@ -178,12 +179,10 @@ async function cleanUp(
     const remaining =
       access.kind === 'unavailable'
         ? access.message
-        : await removeDrTest(access.cluster, id, signal).catch((error: unknown) => {
-            if (!(error instanceof KubeError)) throw error;
-            return error.message;
-          });
-    if (remaining !== undefined)
-      return { kind, message: `still removing the test from ${region}: ${truncate(remaining, 200)}` };
+        : await orError(removeDrTest(access.cluster, id, signal), KubeError);
+    const cause = remaining instanceof KubeError ? remaining.message : remaining;
+    if (cause !== undefined)
+      return { kind, message: `still removing the test from ${region}: ${truncate(cause, 200)}` };
   }
   return { kind: 'done', message: 'all DR test resources are removed' };
 }

@@ -26,11 +26,9 @@ import type { DrTest } from '../../../domain/records/scenario/test-namespace.ts'
 import type { OpenPoint, TransformedPoint } from '../../../replication/engine.ts';
 import { isDrTestPoint, namespacesIn } from '../../../replication/points/dr-test-point.ts';
 import { StoreError } from '../../../system/store/store.ts';
-import type { Cache } from '../cache.ts';
-import type { ExecutionDeps } from '../deps.ts';
-import type { ActWorld } from '../gather.ts';
 import { plannedSpec } from '../open-point.ts';
 import { prepareDrTest } from '../steps/prepare-dr-test.ts';
+import type { Pass } from '../steps/step.ts';
 import type { ExecutionKind, Planned, PlanRequest } from './kind.ts';
 import { applicationPlan, planUnits, wantedPoint } from './plan-parts.ts';
 
@@ -128,11 +126,10 @@ function testedData(
 
 /** Builds the report's warnings: what was not tested and, on failure, what changed since the last pass. */
 async function drTestWarnings(
-  world: ActWorld,
-  { point: { opened: point } }: Cache,
-  deps: ExecutionDeps,
+  { world, cache, deps }: Pass,
   signal: AbortSignal,
 ): Promise<Record<'warnings' | 'notes', readonly string[]>> {
+  const point = cache.point.opened;
   if (point === undefined || !isDrTestPoint(point)) return { warnings: [], notes: [] };
   const hasFailed = outcomeOf(world.steps).kind === 'failed';
   const findings = untestedFindings(

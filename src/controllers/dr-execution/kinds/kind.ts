@@ -12,10 +12,8 @@ import type { Observation } from '../../../domain/records/journal/reducer.ts';
 import type { DrTest } from '../../../domain/records/scenario/test-namespace.ts';
 import type { OpenPoint } from '../../../replication/engine.ts';
 import type { AdmissionWorld } from '../admission/gather-admission.ts';
-import type { Cache } from '../cache.ts';
-import type { ExecutionDeps } from '../deps.ts';
-import type { ActWorld } from '../gather.ts';
 import type { RestoreContext } from '../steps/in-region.ts';
+import type { Pass } from '../steps/step.ts';
 
 export interface ExecutionKind {
   /** Lists the steps in the order of the journal, and completes the plan. Pure. @throws InvalidTransformsError */
@@ -24,9 +22,7 @@ export interface ExecutionKind {
   readonly prepare: (context: RestoreContext, signal: AbortSignal) => Promise<Observation>;
   /** Runs after the last step, whatever the outcome. `world` has the final steps. @returns sentences for the report */
   readonly conclude?: (
-    world: ActWorld,
-    cache: Cache,
-    deps: ExecutionDeps,
+    pass: Pass,
     signal: AbortSignal,
   ) => Promise<{ readonly warnings: readonly string[]; readonly notes?: readonly string[] }>;
 }

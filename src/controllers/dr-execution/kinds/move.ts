@@ -23,12 +23,13 @@ import { prepareMove } from './prepare-move.ts';
 export const applicationMove: ExecutionKind = {
   plan: planSteps,
   prepare: prepareMove,
-  conclude: async (world, cache, deps, signal) => {
+  conclude: async (pass, signal) => {
+    const { plan, steps } = pass.world;
     // The next attempt must be able to remove a label from a namespace that the preflight checks have restored.
-    if (returnsToSource(world.plan, world.steps) && !hasBegun(world.steps, 'Close')) return { warnings: [] };
-    const transferred = await transferFieldOwnership(world, cache, deps, signal);
+    if (returnsToSource(plan, steps) && !hasBegun(steps, 'Close')) return { warnings: [] };
+    const transferred = await transferFieldOwnership(pass, signal);
     // These warnings are about the target, which a rollback has abandoned.
-    return returnsToSource(world.plan, world.steps) ? { warnings: [] } : transferred;
+    return returnsToSource(plan, steps) ? { warnings: [] } : transferred;
   },
 };
 

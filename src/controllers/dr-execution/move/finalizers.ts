@@ -2,13 +2,13 @@
  * Finalizers keep a move that fences its source, and its scenario, until the move has ended.
  * Deleting either object cancels the move.
  */
+
 import { drExecutionKind } from '../../../api/v1alpha1/dr-execution.ts';
 import { drScenarioKind } from '../../../api/v1alpha1/dr-scenario.ts';
 import { placementBy } from '../../../domain/executions/fencing/placement.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { setFinalizer } from '../../resources.ts';
-import { type Execution } from '../gather.ts';
-import { scenarioOf } from '../scenario-of.ts';
+import { type Execution, scenarioOf } from '../gather.ts';
 
 /** @throws KubeError */
 export async function addMoveFinalizers(

@@ -4,7 +4,6 @@
  */
 
 import { textAt } from '../../../api/fields.ts';
-import type { KubeObject } from '../../../api/object.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
 import { createIfAbsent, secretReader } from '../../../system/kube/requests.ts';
@@ -35,8 +34,15 @@ export async function reportKey(
   const read = secretReader(objective, namespace);
   const data = await read(REPORT_KEY_SECRET, signal);
   if (data !== undefined) return parseKey(data, namespace);
+  const { privateKey, publicKey } = makeKeyPair();
+  const pair = { [PRIVATE]: btoa(privateKey), [PUBLIC]: btoa(publicKey) };
+  const metadata = { name: REPORT_KEY_SECRET, namespace };
   try {
-    await createIfAbsent(secretOf(makeKeyPair(), namespace), objective, signal);
+    await createIfAbsent(
+      { apiVersion: 'v1', kind: 'Secret', metadata, type: 'Opaque', data: pair },
+      objective,
+      signal,
+    );
   } catch (error) {
     if (!(error instanceof KubeError) || error.code !== 'Forbidden') throw error;
     throw new ReportKeyError(
@@ -56,14 +62,3 @@ function parseKey(data: unknown, namespace: string): SigningKey {
     `cannot sign reports: ${PRIVATE} in Secret ${namespace}/${REPORT_KEY_SECRET} is not a PEM-encoded Ed25519 key. Store a valid key, or delete the Secret to generate a new one`,
   );
 }
-
-const secretOf = ({ privateKey, publicKey }: KeyTexts, namespace: string): KubeObject => ({
-  apiVersion: 'v1',
-  kind: 'Secret',
-  metadata: { name: REPORT_KEY_SECRET, namespace },
-  type: 'Opaque',
-  data: {
-    [PRIVATE]: Buffer.from(privateKey).toString('base64'),
-    [PUBLIC]: Buffer.from(publicKey).toString('base64'),
-  },
-});

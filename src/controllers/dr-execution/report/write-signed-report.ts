@@ -7,7 +7,6 @@
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
 import type { KubeObject } from '../../../api/object.ts';
-import { FIELD_MANAGER } from '../../../api/ownership.ts';
 import { drExecutionKind } from '../../../api/v1alpha1/dr-execution.ts';
 import type { EvidenceStatus } from '../../../api/v1alpha1/dr-execution-report.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
@@ -28,12 +27,11 @@ import { done, type Reconcile } from '../../../system/kube/controller/reconciler
 import { KubeError } from '../../../system/kube/errors.ts';
 import { CONFIG_MAPS } from '../../../system/kube/resource-types.ts';
 import { type Store, StoreError } from '../../../system/store/store.ts';
-import { resourceOf } from '../../resources.ts';
+import { applyConfigMap, ownerReference, resourceOf } from '../../resources.ts';
 import { hasReportedRun } from '../admission/earlier-run.ts';
-import type { Execution } from '../gather.ts';
+import { type Execution, scenarioOf } from '../gather.ts';
 import { reportSpecOf } from '../group/group-status.ts';
 import { scenarioOfStep } from '../group/members.ts';
-import { scenarioOf } from '../scenario-of.ts';
 import { publishEvidence } from '../status.ts';
 import { type ReportKeyDeps, ReportKeyError, reportKey } from './report-key.ts';
 
@@ -50,14 +48,11 @@ export function evidenceReconciler(deps: EvidenceDeps): Reconcile {
     const object = await deps.objective.get(resourceOf(drExecutionKind), key, signal);
     if (object === undefined) return done;
     const parsed = parseResource(object, drExecutionKind);
-    const { status, generation } = parsed;
+    const { status } = parsed;
     if (status.evidence?.state !== 'Waiting') return done;
     const setEvidence = (evidence: EvidenceStatus) => publishEvidence(parsed, evidence, deps, signal);
     const { name, namespace = '' } = object.metadata;
-    const execution =
-      parsed.kind === 'invalid'
-        ? undefined
-        : { object, namespace, name, generation, spec: parsed.spec, status };
+    const execution = parsed.kind === 'valid' ? { ...parsed, namespace, name } : undefined;
     const place = execution && (await storeSpecOf(execution, deps, signal));
     if (execution === undefined || place === undefined) {
       await setEvidence({
@@ -144,12 +139,10 @@ export async function publishReport(
     return {
       message: `the report is too large for a ConfigMap (${kib} KiB compressed, limit ${MAX_PUBLISHED_KIB} KiB)`,
     };
-  const owner = { apiVersion: execution.apiVersion, kind: execution.kind, name: executionName, uid };
-  const configMap = {
-    apiVersion: 'v1',
-    kind: 'ConfigMap',
-    metadata: { name, namespace, ownerReferences: [owner] },
-    binaryData: { [REPORT_KEYS.json]: json.toString('base64'), [REPORT_KEYS.html]: html.toString('base64') },
+  const metadata = { name, namespace, ownerReferences: [ownerReference(execution)] };
+  const binaryData = {
+    [REPORT_KEYS.json]: json.toString('base64'),
+    [REPORT_KEYS.html]: html.toString('base64'),
   };
   try {
     const existing = await objective.get(CONFIG_MAPS, { namespace, name }, signal);
@@ -157,7 +150,7 @@ export async function publishReport(
       return {
         message: `ConfigMap ${namespace}/${name} already exists and does not belong to this execution`,
       };
-    await objective.apply(configMap, { fieldManager: FIELD_MANAGER, force: true }, signal);
+    await applyConfigMap(objective, { metadata, binaryData }, signal);
     return { configMap: name };
   } catch (error) {
     // Expired credentials are renewed, so that error is retried too.

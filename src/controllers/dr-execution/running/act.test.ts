@@ -36,7 +36,11 @@ const restore = (unit: string, changes: Partial<StepStatus> = {}): StepStatus =>
 });
 
 async function actOn(steps: readonly StepStatus[], deps: Partial<ExecutionDeps>) {
-  const observations = await act(runningSteps(steps), worldOf(steps), emptyCache(), depsOf(deps), never);
+  const observations = await act(
+    runningSteps(steps),
+    { world: worldOf(steps), cache: emptyCache(), deps: depsOf(deps) },
+    never,
+  );
   return Object.fromEntries(observations);
 }
 const observed = async (step: StepStatus, engine: AllServices): Promise<Observation | undefined> =>
@@ -167,9 +171,7 @@ describe('restoring with the transforms of the plan', () => {
     const planned = { ...world, plan: { ...world.plan, transforms } };
     const result = await act(
       runningSteps(world.steps),
-      planned,
-      emptyCache(),
-      depsOf({ ...servicesOf(() => restored) }),
+      { world: planned, cache: emptyCache(), deps: depsOf({ ...servicesOf(() => restored) }) },
       never,
     );
     return { seen: result.get(`restore/${unit}`), asked: requested };
@@ -245,7 +247,11 @@ describe('restoring a unit', () => {
       const readiness = [{ name: 'mine', match: "object.kind == 'Deployment'", ready }];
       const plan = { ...world.plan, readiness };
       const deps = depsOf({ ...servicesOf(() => engine({ kind: 'applied', object: unavailable })) });
-      const result = await act(runningSteps(steps), { ...world, plan }, emptyCache(), deps, never);
+      const result = await act(
+        runningSteps(steps),
+        { world: { ...world, plan }, cache: emptyCache(), deps },
+        never,
+      );
       return result.get('restore/web');
     };
     expect(await evaluate('object.spec.replicas == 2')).toEqual({ kind: 'done', message: 'ready' });
@@ -305,7 +311,11 @@ describe('restoring a unit', () => {
     };
     const pass = async () => {
       const due = dueSteps(steps, cache, clock.tick());
-      const result = act(due, worldOf(steps), cache, depsOf({ ...servicesOf(() => slow), clock }), never);
+      const result = act(
+        due,
+        { world: worldOf(steps), cache, deps: depsOf({ ...servicesOf(() => slow), clock }) },
+        never,
+      );
       await clock.advance(seconds(4));
       return (await result).size;
     };
@@ -361,9 +371,7 @@ describe('finishing', () => {
     });
     const result = await act(
       runningSteps([report]),
-      { ...world, plan: { ...world.plan, hooks } },
-      cache,
-      deps,
+      { world: { ...world, plan: { ...world.plan, hooks } }, cache, deps },
       never,
     );
     return { seen: result.get(report.id), since: stepState(cache, report).triedSince };

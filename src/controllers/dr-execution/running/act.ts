@@ -28,9 +28,7 @@ import { waitAtMost, withinDeadline } from '../../../system/runtime/deadline.ts'
 import { describeError } from '../../../system/runtime/log.ts';
 import { ReadTimeoutError } from '../../background-read.ts';
 import { ageOf, type Cache, endWatches, type StepState, stepState } from '../cache.ts';
-import type { ExecutionDeps } from '../deps.ts';
-import type { ActWorld } from '../gather.ts';
-import type { StepContext } from '../steps/step.ts';
+import type { Pass, StepContext } from '../steps/step.ts';
 import { STEPS } from '../steps/steps.ts';
 import { createPassReader, type PassReader } from './pass-reader.ts';
 
@@ -73,14 +71,18 @@ export const isWatched = (step: StepStatus, cache: Cache): boolean =>
  */
 export async function act(
   steps: readonly StepStatus[],
-  world: ActWorld,
-  cache: Cache,
-  deps: ExecutionDeps,
+  { world, cache, deps }: Pass,
   signal: AbortSignal,
 ): Promise<ReadonlyMap<string, Observation>> {
   const { runs } = cache.run;
   const queue = [...steps];
-  const readerFor = passReaders(pendingObjectKeys(steps, cache));
+  // What these steps were still waiting for at their last check.
+  const pending = steps.flatMap((step) =>
+    step.appliedAt === undefined ? [] : (stepState(cache, step).unready ?? []),
+  );
+  const readers = new Map<Cluster, PassReader>();
+  const readerFor = (target: Cluster) =>
+    readers.getOrInsertComputed(target, () => createPassReader(target, pending));
   const batch = batchTime(world.steps.length);
   let isPassOver = false;
   const work = async (): Promise<void> => {
@@ -104,11 +106,6 @@ export async function act(
   const replanning = world.steps.filter(({ kind }) => STEPS[kind].replacesJournal).map(({ id }) => id);
   await runs.settle(replanning, signal);
   return runs.collect();
-}
-
-function passReaders(wanted: readonly string[]): StepContext['readerFor'] {
-  const readers = new Map<Cluster, PassReader>();
-  return (target) => readers.getOrInsertComputed(target, () => createPassReader(target, wanted));
 }
 
 /** @throws only the signal's reason */
@@ -137,10 +134,6 @@ function extendTimeout({ attempts = 0 }: StepStatus, state: StepState, now: Tick
   state.progressedIn = (state.progressedIn ?? new Set<number>()).add(attempts);
   if (state.progressedIn.size <= ATTEMPTS_WITH_EXTENSION) state.triedSince = now;
 }
-
-/** Returns the keys of the objects that these steps were still waiting for at their last check. */
-const pendingObjectKeys = (steps: readonly StepStatus[], cache: Cache): readonly string[] =>
-  steps.flatMap((step) => (step.appliedAt === undefined ? [] : (stepState(cache, step).unready ?? [])));
 
 async function observe(context: StepContext, signal: AbortSignal): Promise<Observation> {
   const { step, world, deps } = context;

@@ -7,31 +7,27 @@
 import { seconds } from '../../../domain/base/time.ts';
 import { withinDeadline } from '../../../system/runtime/deadline.ts';
 import { describeError } from '../../../system/runtime/log.ts';
-import type { Cache } from '../cache.ts';
-import type { ExecutionDeps } from '../deps.ts';
-import type { ActWorld } from '../gather.ts';
 import { plannedSpec } from '../open-point.ts';
+import type { Pass } from '../steps/step.ts';
 
 /** Far longer than thousands of objects need, but short enough to fit into the final pass. */
 const DEADLINE = seconds(30);
 
 /** @returns warnings for the report. @throws the reason of `signal` */
 export async function transferFieldOwnership(
-  world: ActWorld,
-  { point: { opened: point } }: Cache,
-  deps: ExecutionDeps,
+  { world, cache, deps }: Pass,
   signal: AbortSignal,
 ): Promise<{ readonly warnings: readonly string[] }> {
+  const point = cache.point.opened;
   const access = deps.clusters.region(world.plan.recoveryRegion);
   if (access.kind === 'unavailable' || point === undefined) return { warnings: [] };
   const restorer = deps.restorer(plannedSpec(world));
-  const problems = await withinDeadline(deps.clock, DEADLINE, signal, (bounded) =>
+  const [first] = await withinDeadline(deps.clock, DEADLINE, signal, (bounded) =>
     restorer.transferFields(point, access.cluster, bounded),
   ).catch((error: unknown) => {
     signal.throwIfAborted();
     return [describeError(error)];
   });
-  const [first] = problems;
   if (first === undefined) return { warnings: [] };
   const warning = `Some fields are still owned by the field manager antipode. If the next "kubectl apply --server-side" reports a conflict, add --force-conflicts once (${first}).`;
   return { warnings: [warning] };

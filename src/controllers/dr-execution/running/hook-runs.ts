@@ -19,7 +19,7 @@ import {
   runHooks,
 } from '../../../replication/hooks/run-hooks.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
-import { type Key, keyText, type Reconcile } from '../../../system/kube/controller/reconciler.ts';
+import { type Key, keyText } from '../../../system/kube/controller/reconciler.ts';
 import type { WorkQueue } from '../../../system/kube/controller/work-queue.ts';
 import { createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
 
@@ -36,17 +36,7 @@ export interface HookState {
   readonly since: Tick;
 }
 
-export interface HookRuns {
-  /**
-   * Starts the hooks of a step if they have not run yet, and returns their state. Transient failures are retried
-   * with backoff. A hook is never run again in a Pod where it succeeded.
-   */
-  stateOf(execution: Key, step: string, request: HookRequest): HookState;
-  /** Cancels the running hooks of an ended execution and discards their state. */
-  forget(execution: Key): void;
-  /** The queue's reconcile function, which runs the hooks of one step. */
-  readonly reconcile: Reconcile;
-}
+export type HookRuns = ReturnType<typeof createHookRuns>;
 
 export interface HookRunsDeps {
   readonly hooks: Pick<WorkQueue, 'add'>;
@@ -81,7 +71,7 @@ interface HookJob extends HookRequest {
   readonly tries: Attempts;
 }
 
-export function createHookRuns({ hooks, executions, clock }: HookRunsDeps): HookRuns {
+export function createHookRuns({ hooks, executions, clock }: HookRunsDeps) {
   const steps = new Map<string, Map<string, Attempts>>();
   const queues: JobQueues = { queue: hooks, callers: { add: (name) => executions.add(executionOf(name)) } };
   const jobs = createBackgroundJobs<HookJob, readonly HookOutcome[]>(queues, {
@@ -91,7 +81,11 @@ export function createHookRuns({ hooks, executions, clock }: HookRunsDeps): Hook
         : outcomes,
   });
   return {
-    stateOf(execution, step, request) {
+    /**
+     * Starts the hooks of a step if they have not run yet, and returns their state. Transient failures are retried
+     * with backoff. A hook is never run again in a Pod where it succeeded.
+     */
+    stateOf(execution: Key, step: string, request: HookRequest): HookState {
       const now = clock.tick();
       const tries = steps
         .getOrInsert(keyText(execution), new Map())
@@ -102,11 +96,13 @@ export function createHookRuns({ hooks, executions, clock }: HookRunsDeps): Hook
       const isLongRunning = begunAt !== undefined && between(begunAt, now) > FAST_FAILURE_WINDOW;
       return { outcomes: isLongRunning ? undefined : outcomes, since: now };
     },
-    forget(execution) {
+    /** Cancels the running hooks of an ended execution and discards their state. */
+    forget(execution: Key): void {
       const name = keyText(execution);
       for (const step of steps.get(name)?.keys() ?? []) jobs.cancel(stepKey(execution, step));
       steps.delete(name);
     },
+    /** The queue's reconcile function, which runs the hooks of one step. */
     reconcile: jobs.reconcile,
   };
 }

@@ -29,9 +29,7 @@ export interface Subscription {
   readonly end: () => void;
 }
 
-export interface ReadinessWatches {
-  watch(request: WatchRequest): Subscription;
-}
+export type ReadinessWatches = ReturnType<typeof createReadinessWatches>;
 
 /** A watch stays open this long without subscribers, because the next unit or execution usually needs it too. */
 const IDLE_TIME = seconds(30);
@@ -43,42 +41,35 @@ interface KindWatch {
 }
 
 /** @param lifetime ends all watches */
-export function createReadinessWatches(clock: Clock, lifetime: AbortSignal): ReadinessWatches {
+export function createReadinessWatches(clock: Clock, lifetime: AbortSignal) {
   const watches = new WeakMap<Cluster, Map<string, KindWatch>>();
+  const startWatch = (cluster: Cluster, type: ResourceType, onStopped: () => void): KindWatch => {
+    const stop = new AbortController();
+    const unfollow = linkAbort(lifetime, stop);
+    const subscribers: KindWatch['subscribers'] = new Map();
+    const onChange = (key: Key): void => {
+      for (const check of subscribers.get(keyText(key)) ?? []) check();
+    };
+    const stopWhenIdle = async (): Promise<void> => {
+      do await clock.sleep(IDLE_TIME, stop.signal);
+      while (subscribers.size > 0);
+      onStopped();
+      unfollow();
+      stop.abort(FINISHED);
+    };
+    // Rejects only when the lifetime ends, which also stops the informer.
+    stopWhenIdle().catch(() => undefined);
+    const informer = cluster.informer(type, { labelSelector: SCENARIO_LABEL, onChange }, stop.signal);
+    return { informer, subscribers };
+  };
   const watchOf = (cluster: Cluster, type: ResourceType): KindWatch => {
     const kinds = watches.getOrInsert(cluster, new Map());
     const id = `${type.resource}.${type.version}.${type.group}`;
-    return kinds.getOrInsertComputed(id, () =>
-      startWatch(cluster, type, { clock, lifetime }, () => kinds.delete(id)),
-    );
+    return kinds.getOrInsertComputed(id, () => startWatch(cluster, type, () => kinds.delete(id)));
   };
-  return { watch: (request) => subscribe(watchOf(sharedClient(request.cluster), request.type), request) };
-}
-
-function startWatch(
-  cluster: Cluster,
-  type: ResourceType,
-  { clock, lifetime }: { readonly clock: Clock; readonly lifetime: AbortSignal },
-  onStopped: () => void,
-): KindWatch {
-  const stop = new AbortController();
-  const unfollow = linkAbort(lifetime, stop);
-  const subscribers: KindWatch['subscribers'] = new Map();
-  const onChange = (key: Key): void => {
-    for (const check of subscribers.get(keyText(key)) ?? []) check();
-  };
-  const stopWhenIdle = async (): Promise<void> => {
-    do await clock.sleep(IDLE_TIME, stop.signal);
-    while (subscribers.size > 0);
-    onStopped();
-    unfollow();
-    stop.abort(FINISHED);
-  };
-  // Rejects only when the lifetime ends, which also stops the informer.
-  stopWhenIdle().catch(() => undefined);
   return {
-    informer: cluster.informer(type, { labelSelector: SCENARIO_LABEL, onChange }, stop.signal),
-    subscribers,
+    watch: (request: WatchRequest) =>
+      subscribe(watchOf(sharedClient(request.cluster), request.type), request),
   };
 }
 

@@ -10,10 +10,10 @@ import { type Observation, reduce, runningSteps } from '../../../domain/records/
 import { canStillRollBack } from '../../../domain/records/journal/rollback.ts';
 import { STEP_KINDS } from '../../../domain/records/journal/step-kinds.ts';
 import { cancelRead } from '../../background-read.ts';
-import { ageOf, type Cache } from '../cache.ts';
+import { ageOf } from '../cache.ts';
 import { limitsOf } from '../decide.ts';
-import type { ExecutionDeps } from '../deps.ts';
-import { type ActWorld, type RunningWorld, regionFacts } from '../gather.ts';
+import { regionFacts } from '../gather.ts';
+import type { Pass } from '../steps/step.ts';
 import { act, dueSteps } from './act.ts';
 import { requestOf } from './running-status.ts';
 
@@ -27,19 +27,13 @@ export interface Journal {
 }
 
 /** @param isRetry whether failed steps are to be tried again. @throws KubeError, and the errors of `act` */
-export async function runSteps(
-  world: ActWorld,
-  isRetry: boolean,
-  cache: Cache,
-  deps: ExecutionDeps,
-  signal: AbortSignal,
-): Promise<Journal> {
+export async function runSteps(pass: Pass, isRetry: boolean, signal: AbortSignal): Promise<Journal> {
+  const { world, cache, deps } = pass;
   const { runs } = cache.run;
   const running = runningSteps(world.steps);
   const due = dueSteps(running, cache, deps.clock.tick(), hasTrait(world.plan, 'stopsSourceFirst'));
-  const observations =
-    (await failIfTargetLost(due, world, deps, signal)) ?? (await act(due, world, cache, deps, signal));
-  const journal = nextJournal(world, observations, isRetry, cache, deps);
+  const observations = (await failIfTargetLost(due, pass, signal)) ?? (await act(due, pass, signal));
+  const journal = nextJournal(pass, observations, isRetry);
   if (!journal.steps.some(({ id, phase }) => phase !== 'Running' && runs.has(id))) return journal;
   // A cancellation, skip or rollback would end a step in the middle of its run. That run could switch a DNS record or
   // start a workload afterwards, so wait for it and decide again.
@@ -47,31 +41,29 @@ export async function runSteps(
     running.map(({ id }) => id),
     signal,
   );
-  return nextJournal(world, new Map([...observations, ...runs.collect()]), isRetry, cache, deps);
+  return nextJournal(pass, new Map([...observations, ...runs.collect()]), isRetry);
 }
 
 function nextJournal(
-  { plan, steps, execution }: ActWorld,
-  observations: ReadonlyMap<string, Observation>,
+  { world, cache, deps: { clock } }: Pass,
+  observations: Journal['observations'],
   isRetry: boolean,
-  cache: Cache,
-  { clock }: ExecutionDeps,
 ): Journal {
+  const { plan, steps, execution } = world;
   const tick = clock.tick();
   const copied = observations.get(STEP_KINDS.Capture.id);
   const replanned = copied?.kind === 'done' ? copied.replanned : undefined;
-  const pass = {
+  const findings = mergeFindings([
+    (cache.run.deferred ?? execution.status).findings,
+    ...[...observations.values()].map((observed) => observed.findings),
+  ]);
+  const next = reduce(replanned?.steps ?? steps, {
     observations,
     ages: new Map(steps.map(({ id }) => [id, ageOf(cache, id, tick)])),
     limits: limitsOf(plan),
     request: { ...requestOf(plan, execution.spec.control), isRetry },
     now: clock.now(),
-  };
-  const findings = mergeFindings([
-    (cache.run.deferred ?? execution.status).findings,
-    ...[...observations.values()].map((observed) => observed.findings),
-  ]);
-  const next = reduce(replanned?.steps ?? steps, pass);
+  });
   // An abandoned copy must not compete with the restore, or the rollback.
   if (next.some((step) => step.kind === 'Capture' && !isOpen(step) && step.phase !== 'Succeeded'))
     cancelRead(cache.run.finalCapture);
@@ -85,8 +77,7 @@ function nextJournal(
  */
 async function failIfTargetLost(
   due: readonly StepStatus[],
-  { plan, steps, execution }: RunningWorld,
-  { objective }: Pick<ExecutionDeps, 'objective'>,
+  { world: { plan, steps, execution }, deps: { objective } }: Pass,
   signal: AbortSignal,
 ): Promise<ReadonlyMap<string, Observation> | undefined> {
   if (!hasTrait(plan, 'canRollBack') || due.length === 0 || !canStillRollBack(steps)) return undefined;

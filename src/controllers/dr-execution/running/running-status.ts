@@ -8,6 +8,7 @@ import { firstFew } from '../../../domain/base/first-few.ts';
 import type { Instant } from '../../../domain/base/time.ts';
 import type { Request } from '../../../domain/records/journal/control.ts';
 import { awaitsCutover, type ExecutionPlan } from '../../../domain/records/journal/plan-kind.ts';
+import { runningSteps } from '../../../domain/records/journal/reducer.ts';
 import { describeStep } from '../../../domain/records/journal/step-kinds.ts';
 
 /** The schema's limit for `status.message`. */
@@ -33,14 +34,13 @@ export const isPaused = (control: Control | undefined): boolean =>
 
 export function unfinishedStatus(
   status: DRExecutionStatus,
-  steps: readonly StepStatus[],
   control: Control | undefined,
   generation: number,
   now: Instant,
 ): DRExecutionStatus {
-  const activity = awaitsCutover({ ...status, steps }, control)
+  const activity = awaitsCutover(status, control)
     ? 'only the DNS cutover remains: run kubectl dr switch-dns, or set spec.control.moveNames'
-    : activityOf(steps);
+    : activityOf(status.steps ?? []);
   const pausedMessage = `paused on request: no further step starts until spec.control.paused is false${activity === '' ? '' : `; still running: ${activity}`}`;
   const message = isPaused(control) ? truncate(pausedMessage, MAX_STATUS_MESSAGE) : activity;
   const previous = findCondition(status.conditions ?? [], 'Complete');
@@ -53,10 +53,8 @@ export function unfinishedStatus(
 }
 
 function activityOf(steps: readonly StepStatus[]): string {
-  const activities = steps
-    .filter((step) => step.phase === 'Running')
-    .map((step) =>
-      step.message === undefined ? describeStep(step) : `${describeStep(step)} (${step.message})`,
-    );
+  const activities = runningSteps(steps).map((step) =>
+    step.message === undefined ? describeStep(step) : `${describeStep(step)} (${step.message})`,
+  );
   return firstFew(activities, 3, '; ');
 }

@@ -5,42 +5,24 @@
 import { type Observation, withLastError } from '../../../domain/records/journal/reducer.ts';
 import { linkAbort, orAborted } from '../../../system/runtime/deadline.ts';
 
-export interface StepRuns {
-  /**
-   * @param work rejects only if its signal is aborted
-   * @param lifetime aborts the run
-   * @returns a promise that resolves when the run has ended
-   */
-  start(
-    id: string,
-    work: (signal: AbortSignal) => Promise<Observation>,
-    lifetime: AbortSignal,
-  ): Promise<void>;
-  /** Whether the step is running, or has an observation that has not been collected. */
-  has(id: string): boolean;
-  /** The number of runs that have not ended. */
-  active(): number;
-  /** Waits for the runs of these steps to end. @throws the signal's reason */
-  settle(ids: readonly string[], signal: AbortSignal): Promise<void>;
-  /** Returns the observations of the runs that have ended, once. */
-  collect(): ReadonlyMap<string, Observation>;
-  /** Makes collected observations available again, because their journal was not published. */
-  putBack(collected: ReadonlyMap<string, Observation>): void;
-  /** Aborts all runs and discards their observations. Resolves when they have ended. */
-  abort(): Promise<void>;
-}
+export type StepRuns = ReturnType<typeof createStepRuns>;
 
 interface Run {
   readonly ended: Promise<void>;
   readonly stop: AbortController;
 }
 
-export function createStepRuns(): StepRuns {
+export function createStepRuns() {
   const runs = new Map<string, Run>();
   let observations = new Map<string, Observation>();
   const latest = new Map<string, Observation>();
   return {
-    start(id, work, lifetime) {
+    /**
+     * @param work rejects only if its signal is aborted
+     * @param lifetime aborts the run
+     * @returns a promise that resolves when the run has ended
+     */
+    start(id: string, work: (signal: AbortSignal) => Promise<Observation>, lifetime: AbortSignal) {
       const stop = new AbortController();
       const unfollow = linkAbort(lifetime, stop);
       const ended = work(stop.signal)
@@ -59,20 +41,26 @@ export function createStepRuns(): StepRuns {
       runs.set(id, { ended, stop });
       return ended;
     },
-    has: (id) => runs.has(id) || observations.has(id),
-    active: () => runs.size,
-    async settle(ids, signal) {
+    /** Whether the step is running, or has an observation that has not been collected. */
+    has: (id: string): boolean => runs.has(id) || observations.has(id),
+    /** The number of runs that have not ended. */
+    active: (): number => runs.size,
+    /** Waits for the runs of these steps to end. @throws the signal's reason */
+    async settle(ids: readonly string[], signal: AbortSignal): Promise<void> {
       await orAborted(Promise.all(ids.flatMap((id) => runs.get(id)?.ended ?? [])), signal);
     },
-    collect() {
+    /** Returns the observations of the runs that have ended, once. */
+    collect(): ReadonlyMap<string, Observation> {
       const collected = observations;
       observations = new Map();
       return collected;
     },
-    putBack(collected) {
+    /** Makes collected observations available again, because their journal was not published. */
+    putBack(collected: ReadonlyMap<string, Observation>): void {
       observations = new Map([...collected, ...observations]);
     },
-    async abort() {
+    /** Aborts all runs and discards their observations. Resolves when they have ended. */
+    async abort(): Promise<void> {
       const aborted = [...runs.values()];
       for (const { stop } of aborted) stop.abort(new Error('the execution has ended'));
       await Promise.all(aborted.map(({ ended }) => ended));

@@ -18,18 +18,7 @@ const LONG_QUEUE = 8;
 /** After this time, the step reports that it is waiting and tries again. */
 export const MAX_WAIT = seconds(5);
 
-export interface WorkloadThrottle {
-  /** Registers a running failover. Idempotent. */
-  join(execution: string, member: Member): void;
-  leave(execution: string): void;
-  /** The priorities of the failovers that have a workload waiting for its turn, by execution. */
-  heldBack(): ReadonlyMap<string, number>;
-  /**
-   * Waits until the execution may apply a workload, and adds that to the backlog.
-   * @returns undefined if it is not the execution's turn yet. @throws the signal's reason
-   */
-  admit(execution: string, signal: AbortSignal): Promise<BacklogEntry | undefined>;
-}
+export type WorkloadThrottle = ReturnType<typeof createWorkloadThrottle>;
 
 export interface BacklogEntry {
   /** Call when the controller has observed the workload. */
@@ -48,7 +37,7 @@ interface Waiter extends Member {
   readonly grant: (entry: BacklogEntry) => void;
 }
 
-export function createWorkloadThrottle(clock: Clock): WorkloadThrottle {
+export function createWorkloadThrottle(clock: Clock) {
   const members = new Map<string, Member>();
   const backlogs = new Map<string, number>();
   const waiters = new Set<Waiter>();
@@ -59,17 +48,14 @@ export function createWorkloadThrottle(clock: Clock): WorkloadThrottle {
   const mayApply = ({ region, priority }: Member): boolean =>
     (backlogs.get(region) ?? 0) < MAX_BACKLOG * scaleOf(region) ||
     ![...members.values()].some((other) => other.region === region && other.priority > priority);
-  const count = (region: string, change: number): void => {
-    backlogs.set(region, (backlogs.get(region) ?? 0) + change);
-  };
   const addEntry = (region: string): BacklogEntry => {
     const removed = new AbortController();
     const release = (): void => {
       removed.abort(FINISHED);
-      count(region, -1);
+      backlogs.set(region, (backlogs.get(region) ?? 0) - 1);
       dispatch();
     };
-    count(region, 1);
+    backlogs.set(region, (backlogs.get(region) ?? 0) + 1);
     clock.sleep(millis(BACKLOG_TIMEOUT * scaleOf(region)), removed.signal).then(release, release);
     return { remove: () => removed.abort(FINISHED), removed: removed.signal };
   };
@@ -79,8 +65,9 @@ export function createWorkloadThrottle(clock: Clock): WorkloadThrottle {
   };
 
   return {
-    join: (execution, member) => void members.set(execution, member),
-    leave(execution) {
+    /** Registers a running failover. Idempotent. */
+    join: (execution: string, member: Member): void => void members.set(execution, member),
+    leave(execution: string): void {
       const { region } = members.get(execution) ?? {};
       if (region === undefined) return;
       members.delete(execution);
@@ -88,8 +75,13 @@ export function createWorkloadThrottle(clock: Clock): WorkloadThrottle {
       ended.set(region, isBusy ? (ended.get(region) ?? 0) + 1 : 0);
       dispatch();
     },
+    /** The priorities of the failovers that have a workload waiting for its turn, by execution. */
     heldBack: () => new Map([...waiters].map(({ execution, priority }) => [execution, priority])),
-    async admit(execution, signal) {
+    /**
+     * Waits until the execution may apply a workload, and adds that to the backlog.
+     * @returns undefined if it is not the execution's turn yet. @throws the signal's reason
+     */
+    async admit(execution: string, signal: AbortSignal): Promise<BacklogEntry | undefined> {
       const member = members.get(execution);
       if (member === undefined) return { remove: () => undefined, removed: AbortSignal.abort(FINISHED) };
       const { promise: granted, resolve: grant } = Promise.withResolvers<BacklogEntry>();

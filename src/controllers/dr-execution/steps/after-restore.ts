@@ -58,16 +58,13 @@ export function afterAll(context: HookContext): Observation {
     ...hook,
     when: 'AfterRestore' as const,
   }));
-  const remarks = hooks.flatMap((hook) => describePodOwners(hook, templates));
+  const remarks = hooks.flatMap((hook) => {
+    const keys = new Set(templates.filter((one) => matchesTemplate(hook, one)).map(({ key }) => key));
+    return keys.size === 0
+      ? []
+      : `hook ${hook.name} targets Pods of ${[...keys].join(' and ')}, which are not kept running`;
+  });
   return withHooks(hooks, 'all units are ready', context, remarks);
-}
-
-function describePodOwners(hook: HookSpec, templates: readonly Template[]): readonly string[] {
-  const keys = new Set(
-    templates.flatMap((template) => (matchesTemplate(hook, template) ? [template.key] : [])),
-  );
-  if (keys.size === 0) return [];
-  return [`hook ${hook.name} targets Pods of ${[...keys].join(' and ')}, which are not kept running`];
 }
 
 /** @param remarks appended to the message unless all hooks succeeded */

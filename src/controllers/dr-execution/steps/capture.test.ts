@@ -30,7 +30,7 @@ async function stepAfter(operation: Transfer['operation'], failures: readonly nu
     await clock.advance(minutes(60));
     const steps = [{ id: 'capture', kind: 'Capture', phase: 'Running', attempts } as const];
     const world = worldOf(steps);
-    const acting = act(steps, { ...world, plan: { ...world.plan, move } }, cache, deps, signal);
+    const acting = act(steps, { world: { ...world, plan: { ...world.plan, move } }, cache, deps }, signal);
     await clock.advance(seconds(10));
     const observations = new Map([...(await acting), ...cache.run.runs.collect()]);
     const ages = new Map([['capture', ageOf(cache, 'capture', clock.tick())]]);

@@ -41,7 +41,7 @@ async function cleanUp(source: Cluster['raw'], step = cleanup) {
   const drill = { id: '1', namespaces: ['shop'], checks: [], customResources: [], withoutIsolation: false };
   const cache = emptyCache();
   cache.point.opened = transformedPoint(openPoint(), []);
-  const acting = act([step], { ...world, plan: { ...world.plan, drill } }, cache, deps, never);
+  const acting = act([step], { world: { ...world, plan: { ...world.plan, drill } }, cache, deps }, never);
   await clock.advance(seconds(5));
   const observations = await acting;
   const observed = observations.get('cleanup');

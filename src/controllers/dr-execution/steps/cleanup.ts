@@ -27,7 +27,7 @@ async function takeFinalMeasurements(
   target: Cluster,
   signal: AbortSignal,
 ): Promise<void> {
-  const { world, cache, deps } = context;
+  const { world, deps } = context;
   const { sourceRegion, recoveryRegion } = world.plan;
   const measured = await Promise.all(
     [sourceRegion, recoveryRegion].map(async (region) => {
@@ -36,7 +36,7 @@ async function takeFinalMeasurements(
       return latencyTo(region, samples, deps.clock.now());
     }),
   );
-  const point = await openIfPrompt(world, cache, deps, signal);
+  const point = await openIfPrompt(context, signal);
   context.record({ network: [...(point?.read ? bandwidthOf(point.read) : []), ...measured.flat()] });
   if (point === undefined) return;
   // A volume that is provisioned for its first Pod had no data when its PVC was restored.
@@ -81,18 +81,14 @@ async function remove(context: StepContext, signal: AbortSignal): Promise<Observ
   const access = deps.clusters.region(recoveryRegion);
   if (access.kind === 'unavailable') return { kind: 'blocked', message: access.message };
   const until = copyKeptUntil(world.execution.spec, world.steps);
-  if (until !== undefined || world.execution.spec.partOf !== undefined) {
-    await takeFinalMeasurements(context, access.cluster, signal);
-    return {
-      kind: 'done',
-      message: `postponed until ${until === undefined ? 'the joint test ends' : toRfc3339(until)}`,
-    };
-  }
+  const isPostponed = until !== undefined || world.execution.spec.partOf !== undefined;
   // A step without a message is on its first attempt, so nothing has been removed yet.
-  if (step.message === undefined) {
+  if (isPostponed || step.message === undefined) {
     await takeFinalMeasurements(context, access.cluster, signal);
     // The results must be in the journal before the PVCs are deleted.
-    return { kind: 'waiting', message: "removing the DR test's resources" };
+    if (!isPostponed) return { kind: 'waiting', message: "removing the DR test's resources" };
+    const end = until === undefined ? 'the joint test ends' : toRfc3339(until);
+    return { kind: 'done', message: `postponed until ${end}` };
   }
   const remaining = await removeDrTest(access.cluster, drill.id, signal);
   return remaining === undefined

@@ -29,8 +29,7 @@ import { decideInTarget, ownerChainOf } from '../../../replication/restore/decid
 import { restoreFinishedJobs } from '../../../replication/restore/run-once.ts';
 import { MAX_PARALLEL_REQUESTS } from '../../../system/kube/requests.ts';
 import { inParallel } from '../../../system/runtime/parallel.ts';
-import { fillWhileWaiting } from './early-fill.ts';
-import { type FenceContext, fenceStep } from './fencing.ts';
+import { type FenceContext, fenceStep, fillWhileWaiting } from './fencing.ts';
 import { inRegion, type RestoreContext } from './in-region.ts';
 import { updateOperated } from './operated-leftovers.ts';
 import { awaiting, describeUnapplied, isUnapplied, joinMessages } from './unapplied.ts';

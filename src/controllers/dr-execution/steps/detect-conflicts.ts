@@ -82,19 +82,13 @@ export async function detectConflicts(context: RestoreContext, signal: AbortSign
 const isPermanent = (outcome: Unapplied): outcome is Unapplied & PermanentConflict =>
   outcome.kind === 'foreign' || outcome.kind === 'refused';
 
-export interface Stopped {
-  /** The keys of workloads that still have Pods. */
-  readonly running: readonly string[];
-  /** The keys of workloads that Antipode does not know how to stop. They must be stopped manually. */
-  readonly unstoppable: readonly string[];
-}
-
 /**
  * Stops workloads that an earlier execution restored into other namespaces and that this one is about to start
  * again, because two copies would process the same work. Nothing is deleted. As for a standby, the change is
  * recorded on each object.
  * Idempotent.
  * @param isStarted whether a unit will start in its new namespace; if not, the old copy keeps running
+ * @returns the keys of the workloads that still have Pods, and of those that must be stopped manually
  * @throws KubeError
  */
 export async function stopEarlierCopies(
@@ -102,7 +96,7 @@ export async function stopEarlierCopies(
   isStarted: (unit: string) => boolean,
   { point, target, identity }: Pick<RestoreContext, 'target' | 'identity'> & { readonly point: OpenPoint },
   signal: AbortSignal,
-): Promise<Stopped> {
+): Promise<Record<'running' | 'unstoppable', readonly string[]>> {
   const before = new Map(moved.map(({ from, to }) => [to, from]));
   const wanted = new Set(point.manifest.objects.map(({ key }) => key));
   const running: string[] = [];

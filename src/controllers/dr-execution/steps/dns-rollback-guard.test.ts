@@ -38,7 +38,11 @@ test.each([
   const moving = { ...world, plan: { ...world.plan, move } };
   const deps = depsOf({ announcer: { announce }, objective: partialCluster('objective', { list }) });
 
-  const result = await act([step], moving, emptyCache(), deps, new AbortController().signal);
+  const result = await act(
+    [step],
+    { world: moving, cache: emptyCache(), deps },
+    new AbortController().signal,
+  );
 
   expect(result.get(step.id)?.kind).toBe(kind);
 });

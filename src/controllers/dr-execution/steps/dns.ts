@@ -20,11 +20,11 @@ import { subjectOf } from '../../../domain/records/journal/step-kinds.ts';
 import { checkAddresses } from '../../../recovery/dns/check-addresses.ts';
 import { listPublishedRecords } from '../../../recovery/dns/external-dns.ts';
 import type { ScenarioName } from '../../../replication/scenario.ts';
-import type { Cluster } from '../../../system/kube/cluster.ts';
-import { classifyFailure } from '../../../system/request-outcome.ts';
+import { KubeError } from '../../../system/kube/errors.ts';
 import { type StepState, stepState } from '../cache.ts';
 import type { ExecutionDeps } from '../deps.ts';
-import type { StepActions } from './step.ts';
+import { scenarioIdentity } from '../gather.ts';
+import type { StepActions, StepContext } from './step.ts';
 
 /**
  * How long to wait for an unreachable server, when all others agree, before finishing with a warning.
@@ -37,21 +37,22 @@ const EXPLAIN_AFTER = seconds(10);
 const MIN_PROPAGATION_TIME = seconds(5);
 
 export const dns: StepActions = {
-  act: ({ step, world, deps, cache, age }, signal) => {
+  act: (context, signal) => {
+    const { step, world, deps, cache, age } = context;
     const { plan, acceptedSpec: spec, execution } = world;
     const scenario = { namespace: execution.namespace, name: execution.spec.scenario };
     const hostname = subjectOf(step);
     const state = stepState(cache, step);
     const tried = switchDnsRecord(hostname, step, { scenario, spec, plan, deps, state, age }, signal);
     return hasTrait(plan, 'canRollBack') && step.appliedAt === undefined
-      ? unlessSwitched(tried, { scenario, hostname, region: plan.recoveryRegion }, deps.objective, signal)
+      ? unlessSwitched(tried, context, signal)
       : tried;
   },
   where: () => 'DNS',
 };
 
 export interface SwitchContext {
-  readonly scenario: { readonly namespace: string; readonly name: string };
+  readonly scenario: ScenarioName;
   readonly spec: DRScenarioSpec;
   readonly plan: ExecutionPlan;
   readonly deps: Pick<
@@ -75,9 +76,8 @@ export async function switchDnsRecord(
 ): Promise<Observation> {
   const { scenario, spec, plan, deps, state, age } = context;
   const record = spec.dns.records.find((candidate) => candidate.hostname === hostname);
-  if (record === undefined) {
+  if (record === undefined)
     return { kind: 'failed', message: `${hostname} is no longer in the scenario's spec.dns.records` };
-  }
   const region = deps.clusters.region(plan.recoveryRegion);
   const allowedUrls = deps.replicatorServices.allowedUrls(scenario.namespace);
   const check = (checks: readonly AddressCheck[]) =>
@@ -88,9 +88,8 @@ export async function switchDnsRecord(
   );
   const unfinished = step.appliedAt === undefined ? 'applied' : 'waiting';
   if (published.kind === 'refused') return { kind: 'failed', message: published.message };
-  if (published.kind === 'waiting') {
+  if (published.kind === 'waiting')
     return { kind: step.appliedAt === undefined ? 'blocked' : 'waiting', message: published.message };
-  }
   const servers = spec.dns.authoritativeServers;
   const queriedAt = deps.clock.tick();
   const views = await deps.authority.ask(hostname, servers, signal);
@@ -133,13 +132,6 @@ async function hostsOf(
   return { desired: host, left, before: state.servedBefore, isBalancer };
 }
 
-interface SwitchingRecord {
-  readonly scenario: ScenarioName;
-  readonly hostname: string;
-  /** The region that the record should point to. */
-  readonly region: string;
-}
-
 /**
  * Returns the attempt's result, but reports a failure as `applied` if the record is or may be switched. An earlier
  * attempt may have switched it without updating the journal, and a rollback would then fence the region that
@@ -147,15 +139,14 @@ interface SwitchingRecord {
  */
 async function unlessSwitched(
   attempt: Promise<Observation>,
-  { scenario, hostname, region }: SwitchingRecord,
-  objective: Cluster,
+  { step, world: { execution, plan }, deps }: StepContext,
   signal: AbortSignal,
 ): Promise<Observation> {
   const observation = await attempt.catch(reportErrorAs('blocked'));
   if (observation.kind !== 'blocked' && observation.kind !== 'failed') return observation;
-  return listPublishedRecords(objective, scenario, signal).then(
+  return listPublishedRecords(deps.objective, scenarioIdentity(execution, plan), signal).then(
     (names): Observation =>
-      names.some((name) => name.hostname === hostname && name.region === region)
+      names.some((name) => name.hostname === subjectOf(step) && name.region === plan.recoveryRegion)
         ? { ...observation, kind: 'applied' }
         : observation,
     reportErrorAs('applied'),
@@ -165,7 +156,6 @@ async function unlessSwitched(
 const reportErrorAs =
   (kind: 'blocked' | 'applied') =>
   (error: unknown): Observation => {
-    const failure = classifyFailure(error);
-    if (failure?.from !== 'cluster') throw error;
-    return { kind, message: failure.error.message };
+    if (!(error instanceof KubeError)) throw error;
+    return { kind, message: error.message };
   };

@@ -11,6 +11,7 @@ import { placementAt, type Stage } from '../../../domain/executions/fencing/epoc
 import { belongsTo, type FencedSide } from '../../../domain/executions/fencing/pod-membership.ts';
 import { hasTerminated } from '../../../domain/objects/status.ts';
 import { SOURCE_STEP_LIMIT, stepTimeoutOf } from '../../../domain/records/journal/pacing.ts';
+import { hasTrait } from '../../../domain/records/journal/plan-kind.ts';
 import type { Observation } from '../../../domain/records/journal/reducer.ts';
 import { STOPPED } from '../../../domain/records/journal/rollback-writes.ts';
 import { targetActivity } from '../../../domain/records/journal/target-activity.ts';
@@ -29,7 +30,7 @@ import { classifyFailure } from '../../../system/request-outcome.ts';
 import { withSpared } from '../../shared-controllers.ts';
 import { regionFacts } from '../gather.ts';
 import { openIfPrompt } from '../open-point.ts';
-import { fillWhileWaiting } from './early-fill.ts';
+import { inRegion } from './in-region.ts';
 import { whileSourceAnswers } from './optional-source.ts';
 import { copiesAtStop } from './replica-sets.ts';
 import { finishAll, prepareAll, startContext, warnUnfinished, withUnfinished } from './startup.ts';
@@ -152,7 +153,7 @@ const restartApplication: FenceStep['work'] = async (fence, context, signal) => 
   }
   const withCopies = async (sets: readonly KubeObject[]): Promise<StartContext> => {
     if (!sets.some((set) => membersIn(expectedPods(set), start).some(canFollow))) return start;
-    const volumes = (await openIfPrompt(world, context.cache, deps, signal))?.captured.volumes;
+    const volumes = (await openIfPrompt(context, signal))?.captured.volumes;
     return { ...start, copies: copiesAtStop(volumes, context) };
   };
   if (!start.memory.has('unfenced')) {
@@ -189,3 +190,20 @@ const restartApplication: FenceStep['work'] = async (fence, context, signal) => 
 };
 
 export const reopen = fenceStep({ side: 'from', stage: 'back', work: restartApplication });
+
+/**
+ * Uses a wait of a planned move to bring the pre-filled volumes to its final capture. A fill that fails here is repeated
+ * when its PVC is restored. @throws the errors of `inRegion`
+ */
+export async function fillWhileWaiting(
+  message: string,
+  context: StepContext,
+  signal: AbortSignal,
+): Promise<Observation> {
+  if (!hasTrait(context.world.plan, 'stopsSourceFirst')) return { kind: 'waiting', message };
+  return inRegion(context, signal, async ({ mover, identity, point, options, target }) => {
+    const { volumes, guard } = options;
+    const state = await mover.compareVolumes({ scenario: identity, point, volumes, guard }, target, signal);
+    return { kind: 'waiting', message: state?.kind === 'failed' ? `${message}; ${state.message}` : message };
+  });
+}

@@ -14,8 +14,7 @@ import type { Engine, TransformedPoint } from '../../../replication/engine.ts';
 import type { RestoringScenario } from '../../../replication/scenario.ts';
 import type { Mover, Restorer } from '../../../replication/services.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
-import type { Cache } from '../cache.ts';
-import type { ActWorld, RunningWorld } from '../gather.ts';
+import type { ActWorld } from '../gather.ts';
 import { openPoint, plannedSpec } from '../open-point.ts';
 import type { PassReader } from '../running/pass-reader.ts';
 import type { StepContext } from './step.ts';
@@ -47,7 +46,7 @@ export async function inRegion(
     const kind = step.appliedAt === undefined ? 'blocked' : 'waiting';
     return { kind, message: `${plan.recoveryRegion} cannot be reached: ${access.message}` };
   }
-  const opened = await openPoint(step.id, world, cache, deps, signal);
+  const opened = await openPoint(context, signal, step.id);
   if (opened.kind === 'reading') return { kind: 'waiting', message: opened.message };
   const { conflicts, volumes } = acceptedSpec.replication;
   const { overwrites } = cache.point;
@@ -72,7 +71,8 @@ export async function inRegion(
       ...(overwrites && { overwrites }),
       ...(plan.move?.returns && { returnsTo: plan.move.to.namespaces }),
     },
-    rules: rulesOf(plan, cache),
+    // This throws InvalidRulesError if another operator version froze the plan.
+    rules: (cache.run.rules ??= compiledReadiness(plan.readiness ?? [])),
   });
 }
 
@@ -95,10 +95,4 @@ function identityOf({ execution, plan, acceptedSpec }: ActWorld): RestoringScena
       excluded: move.departure?.exclude,
     });
   return { namespace: execution.namespace, name: execution.spec.scenario, uid: scenarioUid, adoption };
-}
-
-/** Compiles the rules once per process. @throws InvalidRulesError if another operator version froze the plan */
-function rulesOf({ readiness = [] }: RunningWorld['plan'], cache: Cache): readonly CompiledReadiness[] {
-  cache.run.rules ??= compiledReadiness(readiness);
-  return cache.run.rules;
 }

@@ -2,6 +2,7 @@
 
 import { arrayAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey, parseRefKey } from '../../../api/object.ts';
+import { alike, uniqueBy } from '../../../domain/base/alike.ts';
 import { firstFew } from '../../../domain/base/first-few.ts';
 import { controllersOfKind } from '../../../domain/data/platform/controllers.ts';
 import { namespacesOf } from '../../../domain/data/transforms/test-namespaces.ts';
@@ -56,11 +57,10 @@ export async function prepareDrTest(context: RestoreContext, signal: AbortSignal
       message: `${target.name} is not ready: ${joinMessages(unapplied.map(describeUnapplied))}`,
     };
   // Many operators report a resource as ready only once they have connected to its Pods.
-  const uses = Map.groupBy(
-    objects.filter(isCustomResource),
-    (one) => `${kindOf(one)}/${one.metadata.namespace}`,
-  );
-  for (const resource of [...uses.values()].flatMap((same) => same.slice(0, 1))) {
+  for (const [resource] of alike(objects.filter(isCustomResource), (one) => [
+    kindOf(one),
+    one.metadata.namespace,
+  ])) {
     const type = await target.typeFor(resource, signal);
     const platform = await readPlatform(target, { clock: deps.clock, signal });
     for (const { workload } of type === undefined ? [] : controllersOfKind(platform, type))
@@ -102,7 +102,7 @@ function describeUnguarded(objects: readonly KubeObject[]): readonly string[] {
 
 function tolerationsOf(objects: readonly KubeObject[]): readonly unknown[] {
   const all = objects.flatMap(podTemplatesOf).flatMap(({ spec }) => arrayAt(spec, 'tolerations'));
-  return [...new Map(all.map((toleration) => [JSON.stringify(toleration), toleration])).values()];
+  return uniqueBy(all, (toleration) => JSON.stringify(toleration));
 }
 
 /** The kinds that Pods or PVCs reference by name. */
@@ -115,18 +115,13 @@ async function describeMissingClasses(
   signal: AbortSignal,
 ): Promise<readonly string[]> {
   const wanted = keys.filter((key) => REFERENCED_KINDS.some((kind) => key.startsWith(`${kind}/`)));
-  const found = await Promise.all(
-    wanted.map(async (key) => {
-      const ref = parseRefKey(key);
-      return ref !== undefined && (await getOne(target, ref, ref, signal)) !== undefined;
-    }),
-  );
-  return wanted
-    .filter((_, index) => found[index] === false)
-    .map(
-      (key) =>
-        `${key} is missing in ${target.name}. A failover creates it, but a DR test does not: apply it manually`,
-    );
+  const notes = wanted.map(async (key) => {
+    const ref = parseRefKey(key);
+    return ref && (await getOne(target, ref, ref, signal))
+      ? []
+      : `${key} is missing in ${target.name}. A failover creates it, but a DR test does not: apply it manually`;
+  });
+  return (await Promise.all(notes)).flat();
 }
 
 /** The remedy for any missing RBAC permission during a DR test. */

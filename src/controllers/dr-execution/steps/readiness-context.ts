@@ -2,6 +2,7 @@
 
 import { textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
+import { uniqueBy } from '../../../domain/base/alike.ts';
 import { memoize } from '../../../domain/base/memoize.ts';
 import { readyEndpoints } from '../../../domain/data/readiness-baseline/endpoints.ts';
 import { WEBHOOK_KINDS } from '../../../domain/graph/infer/extension.ts';
@@ -10,8 +11,11 @@ import type { ReadinessContext } from '../../../domain/graph/types.ts';
 import type { CompiledReadiness } from '../../../domain/graph/user-rules/expression.ts';
 import { kindOf } from '../../../domain/objects/kinds.ts';
 import type { PointManifest, PointObject } from '../../../domain/objects/point-format/point.ts';
-import type { Cluster, ListOptions } from '../../../system/kube/cluster.ts';
-import { SERVICES } from '../../../system/kube/resource-types.ts';
+import type { Cluster } from '../../../system/kube/cluster.ts';
+import { keyText } from '../../../system/kube/controller/reconciler.ts';
+import { listEndpointSlices } from '../../../system/kube/endpoint-slices.ts';
+import { findOne, listOf } from '../../../system/kube/requests.ts';
+import { SERVICES, STORAGE_CLASSES } from '../../../system/kube/resource-types.ts';
 
 type Objects = Pick<PointManifest, 'objects'>;
 
@@ -55,7 +59,7 @@ export function manifestEntry(manifest: Objects, key: string): PointObject | und
 async function bindingModes(objects: readonly KubeObject[], target: Cluster, signal: AbortSignal) {
   const modes = new Map<string, 'Immediate' | 'WaitForFirstConsumer'>();
   if (!objects.some((object) => kindOf(object) === 'PersistentVolumeClaim')) return modes;
-  for (const object of await list(target, 'storage.k8s.io', 'StorageClass', {}, signal)) {
+  for (const object of await listOf(target, STORAGE_CLASSES, {}, signal)) {
     const waits = textAt(object, 'volumeBindingMode') === 'WaitForFirstConsumer';
     modes.set(object.metadata.name, waits ? 'WaitForFirstConsumer' : 'Immediate');
   }
@@ -65,36 +69,12 @@ async function bindingModes(objects: readonly KubeObject[], target: Cluster, sig
 /** Returns whether each existing webhook backend Service has a ready endpoint, by `namespace/name`. */
 async function webhookBackendReadiness(objects: readonly KubeObject[], target: Cluster, signal: AbortSignal) {
   const configurations = objects.filter((object) => WEBHOOK_KINDS.includes(kindOf(object)));
-  const services = new Map(
-    configurations.flatMap(backendsOf).map((service) => [`${service.namespace}/${service.name}`, service]),
-  );
-  const answers = [...services].map(async ([key, service]) => {
-    const answered = await hasReadyEndpoint(service, target, signal);
-    return answered === undefined ? [] : [[key, answered] as const];
-  });
-  return new Map((await Promise.all(answers)).flat());
-}
-
-async function hasReadyEndpoint(
-  service: { readonly namespace: string; readonly name: string },
-  target: Cluster,
-  signal: AbortSignal,
-): Promise<boolean | undefined> {
-  const type = await target.typeFor(SERVICES, signal);
-  if (type === undefined || (await target.get(type, service, signal)) === undefined) return undefined;
-  const { namespace, name } = service;
-  const selector = { namespace, labelSelector: `kubernetes.io/service-name=${name}` };
-  const slices = await list(target, 'discovery.k8s.io', 'EndpointSlice', selector, signal);
-  return readyEndpoints(slices).length > 0;
-}
-
-async function list(
-  target: Cluster,
-  group: string,
-  kind: string,
-  options: ListOptions,
-  signal: AbortSignal,
-): Promise<readonly KubeObject[]> {
-  const type = await target.typeFor({ group, kind }, signal);
-  return type === undefined ? [] : (await target.list(type, options, signal)).items;
+  const ready = new Map<string, boolean>();
+  const read = async (service: { readonly namespace: string; readonly name: string }): Promise<void> => {
+    if ((await findOne(target, SERVICES, service, signal)) === undefined) return;
+    const slices = await listEndpointSlices(target, service.namespace, service.name, signal);
+    ready.set(keyText(service), readyEndpoints(slices).length > 0);
+  };
+  await Promise.all(uniqueBy(configurations.flatMap(backendsOf), keyText).map(read));
+  return ready;
 }

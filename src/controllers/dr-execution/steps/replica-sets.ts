@@ -85,22 +85,21 @@ async function checkInSource(
 
 /** Only one part of a split database would lead in the target. @throws KubeError */
 export async function checkNoSplit(
+  source: Cluster,
   context: RestoreContext,
   signal: AbortSignal,
 ): Promise<Observation | undefined> {
-  const { world, point, deps } = context;
+  const { world, point } = context;
   const members = [...databasesIn(point.captured.volumes ?? []).values()].filter(
     ({ health }) => health?.role,
   );
-  const access = deps.clusters.region(world.plan.sourceRegion);
-  if (access.kind === 'unavailable') return { kind: 'blocked', message: access.message };
   const renamed = renamedBy(world.plan.transforms ?? []);
   const isOperated = ({ claim, pod }: Recorded): boolean => {
     const key = `StatefulSet.apps/${parseRefKey(claim)?.namespace}/${pod.replace(/-\d+$/, '')}`;
     const set = point.object(renamed(key));
     return set !== undefined && owningCustomResource(set, point) !== undefined;
   };
-  const splits = describeSplits(await checkInSource(members, access.cluster, context, signal), isOperated);
+  const splits = describeSplits(await checkInSource(members, source, context, signal), isOperated);
   if (splits.length === 0) return undefined;
   return {
     kind: 'failed',
@@ -139,7 +138,7 @@ export async function drainPrimaries(
     if (result?.kind === 'printed') for (const { source } of replicas) complete.add(source.claim);
   };
   await answerWithin(deps.clock, MAX_DRAIN, signal, async (bounded) => {
-    const point = await openIfPrompt(world, cache, deps, bounded);
+    const point = await openIfPrompt(context, bounded);
     const sets = replicaSetsIn(point?.captured.volumes, profilesIn(context));
     await inParallel(sets, EXEC_CONCURRENCY, (set) => drain(set, bounded));
   });

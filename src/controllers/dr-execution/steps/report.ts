@@ -10,19 +10,19 @@ import { unswitchedHosts, unswitchedHostWarnings } from '../../../domain/graph/d
 import { hasTrait, isMove, isRestore } from '../../../domain/records/journal/plan-kind.ts';
 import type { Observation } from '../../../domain/records/journal/reducer.ts';
 import { type OpenPoint, PointDamagedError, type TransformedPoint } from '../../../replication/engine.ts';
+import type { Cluster } from '../../../system/kube/cluster.ts';
 import { GATEWAYS } from '../../../system/kube/resource-types.ts';
-import { classifyFailure } from '../../../system/request-outcome.ts';
+import { StoreError } from '../../../system/store/store.ts';
 import { ReadTimeoutError } from '../../background-read.ts';
 import { readIfAllowed } from '../../optional-read.ts';
 import { unmetDependencies } from '../../unmet-dependencies.ts';
-import type { ExecutionDeps } from '../deps.ts';
 import type { ActWorld } from '../gather.ts';
 import { unfinishedMembers } from '../group/members.ts';
 import { type Opened, openPoint } from '../open-point.ts';
 import { afterAll, hookContextOf } from './after-restore.ts';
 import { lateCrdNotes } from './late-crds.ts';
-import { unchangedPvcs, verifyPvcs } from './restored-pvcs.ts';
-import type { StepActions, StepContext } from './step.ts';
+import { type UnchangedPvcs, unchangedPvcs, verifyPvcs } from './restored-pvcs.ts';
+import type { Pass, StepActions, StepContext } from './step.ts';
 
 /**
  * Finds the new addresses of the host names that a move has not switched, for its report.
@@ -30,14 +30,14 @@ import type { StepActions, StepContext } from './step.ts';
  */
 async function describeUnswitchedHosts(
   point: OpenPoint,
-  { world: { plan, acceptedSpec }, deps }: StepContext,
+  cluster: Cluster | undefined,
+  { plan, acceptedSpec }: ActWorld,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
-  const access = deps.clusters.region(plan.recoveryRegion);
   const known = new Map<string, Promise<readonly string[]>>();
   const addressesOf = (ref: ObjectRef): Promise<readonly string[]> =>
     known.getOrInsertComputed(refKey(ref), async () => {
-      const live = access.kind === 'available' ? await readIfAllowed(ref, access.cluster, signal) : undefined;
+      const live = cluster && (await readIfAllowed(ref, cluster, signal));
       return live === undefined ? [] : frontendAddresses(live);
     });
   const addresses = new Map<string, readonly string[]>();
@@ -65,8 +65,8 @@ export const report: StepActions = { act: finish };
 
 /** @throws KubeError */
 async function finish(context: StepContext, signal: AbortSignal): Promise<Observation> {
-  const { step, world, cache, deps } = context;
-  const opened = await openPoint(step.id, world, cache, deps, signal).catch(unreadable);
+  const { step, world } = context;
+  const opened = await openPoint(context, signal, step.id).catch(unreadable);
   if (opened.kind === 'reading') return { kind: 'waiting', message: opened.message };
   // The Pods of a DR test have been deleted by now.
   if (world.plan.hooks === undefined || !hasTrait(world.plan, 'changesProduction'))
@@ -77,18 +77,14 @@ async function finish(context: StepContext, signal: AbortSignal): Promise<Observ
   return { kind, message: `${hooked.message}; ${message}` };
 }
 
-interface Unreadable {
-  readonly kind: 'unreadable';
-  readonly message: string;
-}
-type ReadResult = Extract<Opened, { kind: 'open' }> | Unreadable;
+type ReadResult =
+  Extract<Opened, { kind: 'open' }> | { readonly kind: 'unreadable'; readonly message: string };
 
 /** A successful recovery must not fail just because its point can no longer be read. */
-function unreadable(error: unknown): Unreadable {
-  const failure = classifyFailure(error);
-  if (failure?.from === 'store') return { kind: 'unreadable', message: failure.error.message };
-  if (!(error instanceof PointDamagedError || error instanceof ReadTimeoutError)) throw error;
-  return { kind: 'unreadable', message: error.message };
+function unreadable(error: unknown): ReadResult {
+  if (error instanceof StoreError || error instanceof PointDamagedError || error instanceof ReadTimeoutError)
+    return { kind: 'unreadable', message: error.message };
+  throw error;
 }
 
 function lastHooks(opened: ReadResult, context: StepContext): Observation {
@@ -111,29 +107,26 @@ async function collectReportData(
     return { kind: 'done', message: `written without the list of omitted objects: ${opened.message}` };
   const { point } = opened;
   const access = deps.clusters.region(world.plan.recoveryRegion);
+  const target = access.kind === 'available' ? access.cluster : undefined;
   const pvcs = (point.manifest.volumes ?? []).map(({ claim }) => claim);
-  if (hasTrait(world.plan, 'changesProduction') && access.kind === 'available') {
-    await verifyPvcs(pvcs, { ...context, point, target: access.cluster }, signal);
-    record({ notes: await lateCrdNotes(objectsIn(point), access.cluster, deps.clock, signal) });
+  if (hasTrait(world.plan, 'changesProduction') && target !== undefined) {
+    await verifyPvcs(pvcs, { ...context, point, target }, signal);
+    record({ notes: await lateCrdNotes(objectsIn(point), target, deps.clock, signal) });
   }
   if (isMove(world.plan)) {
-    const hosts = await describeUnswitchedHosts(point, context, signal);
-    record({ notes: [...hosts, ...(await missingDependencyNotes(point, world, deps, signal))] });
+    const hosts = await describeUnswitchedHosts(point, target, world, signal);
+    record({ notes: [...hosts, ...(await missingDependencyNotes(point, target, context, signal))] });
   }
-  return isRestore(world.plan)
-    ? reportUnchangedPvcs(opened.point, context, signal)
-    : { kind: 'done', message: 'written' };
+  if (!isRestore(world.plan)) return { kind: 'done', message: 'written' };
+  if (access.kind === 'unavailable') return { kind: 'blocked', message: access.message };
+  return reportUnchangedPvcs(await unchangedPvcs({ point, target: access.cluster }, signal), context);
 }
 
 /** A Restore never overwrites a PVC. It fails if that leaves the application without the captured data. */
-async function reportUnchangedPvcs(
-  point: TransformedPoint,
-  { world: { plan }, deps, record }: StepContext,
-  signal: AbortSignal,
-): Promise<Observation> {
-  const access = deps.clusters.region(plan.recoveryRegion);
-  if (access.kind === 'unavailable') return { kind: 'blocked', message: access.message };
-  const { kept, recreated } = await unchangedPvcs({ point, target: access.cluster }, signal);
+function reportUnchangedPvcs(
+  { kept, recreated }: UnchangedPvcs,
+  { world, record }: StepContext,
+): Observation {
   if (kept.length > 0)
     record({
       notes: [
@@ -141,7 +134,7 @@ async function reportUnchangedPvcs(
       ],
     });
   if (recreated.length === 0) return { kind: 'done', message: 'written' };
-  const message = `the data of ${firstFew(recreated, MAX_LISTED_PVCS)} was not restored: the PVC was recreated with another volume since ${plan.recoveryPoint}, and was not overwritten. Restore it with --in-place if the mover copies it. Otherwise suspend whatever recreates it, delete the PVC and its workload, then restore them again`;
+  const message = `the data of ${firstFew(recreated, MAX_LISTED_PVCS)} was not restored: the PVC was recreated with another volume since ${world.plan.recoveryPoint}, and was not overwritten. Restore it with --in-place if the mover copies it. Otherwise suspend whatever recreates it, delete the PVC and its workload, then restore them again`;
   return { kind: 'failed', message };
 }
 
@@ -150,17 +143,14 @@ const MAX_LISTED_PVCS = 5;
 /** Lists the dependencies that are missing in the region where the application now runs. */
 async function missingDependencyNotes(
   point: TransformedPoint,
-  { plan: { sourceRegion: source, recoveryRegion: recovery, transforms = [] }, execution }: ActWorld,
-  deps: ExecutionDeps,
+  cluster: Cluster | undefined,
+  { world: { plan, execution }, deps }: Pass,
   signal: AbortSignal,
-): Promise<string[]> {
-  const access = deps.clusters.region(recovery);
-  const cluster = access.kind === 'available' ? access.cluster : undefined;
+): Promise<readonly string[]> {
+  const { sourceRegion: source, recoveryRegion: recovery, transforms = [] } = plan;
   // Read first: a scenario that finishes after its objects were looked up must not be reported.
   const coming = await unfinishedMembers(execution, deps, signal);
   const missing = await unmetDependencies(point, { source, recovery, transforms }, cluster, signal);
   const key = `${execution.namespace}/${execution.spec.scenario}`;
-  return [
-    ...missingWarnings(missing, (dependency) => deps.region?.providersFor(key)(dependency) ?? [], coming),
-  ];
+  return missingWarnings(missing, (dependency) => deps.region?.providersFor(key)(dependency) ?? [], coming);
 }

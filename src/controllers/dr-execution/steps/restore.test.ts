@@ -71,9 +71,7 @@ test.each(rows)('%s', async (_, baseline, available, expected) => {
   const signal = new AbortController().signal;
   const result = await act(
     runningSteps([step]),
-    worldOf([step]),
-    emptyCache(),
-    depsOf({ ...servicesOf(() => engine) }),
+    { world: worldOf([step]), cache: emptyCache(), deps: depsOf({ ...servicesOf(() => engine) }) },
     signal,
   );
 
@@ -101,7 +99,8 @@ test('a custom resource that no operator has picked up is noted for the report',
   const engine = engineOf({ point, restore: () => [{ kind: 'applied', object: site }] });
   const step: StepStatus = { id: `restore/${key}`, kind: 'Restore', phase: 'Running' };
   const [cache, deps] = [emptyCache(), depsOf({ ...servicesOf(() => engine), clock: clockOf(20_000) })];
-  const pass = () => act(runningSteps([step]), worldOf([step]), cache, deps, new AbortController().signal);
+  const pass = () =>
+    act(runningSteps([step]), { world: worldOf([step]), cache, deps }, new AbortController().signal);
 
   await pass();
 

@@ -24,6 +24,7 @@ import { objectsOfUnit } from '../../../domain/objects/point-format/point.ts';
 import { routesOf } from '../../../domain/objects/routed-hostnames.ts';
 import type { Observation } from '../../../domain/records/journal/reducer.ts';
 import { subjectOf } from '../../../domain/records/journal/step-kinds.ts';
+import { isPvcKey } from '../../../recovery/fencing/divergence/leftover-objects.ts';
 import { revokedPermissions, staysRevoked } from '../../../recovery/fencing/divergence/unfenced-leftovers.ts';
 import { chosenPodIn, isParked, unpark } from '../../../recovery/fencing/stop-pods.ts';
 import type { OpenPoint } from '../../../replication/engine.ts';
@@ -121,8 +122,7 @@ async function applyUnit(
     const key = (object.kind === 'Pod' ? undefined : keys[index]) ?? objectKey(object);
     return evaluateObject(key, object, readiness, context);
   });
-  const states = await withVolumeData(evaluated, context, signal);
-  const observation = await finishUnit(unit, await conclude(states, context, signal), context, signal);
+  const observation = await finishUnit(unit, await conclude(evaluated, context, signal), context, signal);
   if (observation.kind === 'failed') return observation;
   const owned = observation.kind === 'waiting' ? await startOwnedWorkloads(unit, context, signal) : [];
   if (owned.some(isUnapplied)) return observeUnapplied(owned.filter(isUnapplied));
@@ -166,8 +166,7 @@ async function awaitReady(unit: string, context: RestoreContext, signal: AbortSi
       ? { key, state: whenAbsent(point.object(key)) }
       : evaluateObject(key, object, readiness, context),
   );
-  const states = await withVolumeData(evaluated, context, signal);
-  return finishUnit(unit, await conclude(states, context, signal), context, signal);
+  return finishUnit(unit, await conclude(evaluated, context, signal), context, signal);
 }
 
 /** A PVC with replicated data is ready once the data is verified, or when it is only waiting for a Pod. */
@@ -176,7 +175,7 @@ async function withVolumeData(
   context: RestoreContext,
   signal: AbortSignal,
 ): Promise<readonly ObjectState[]> {
-  const keys = states.map(({ key }) => key).filter((key) => key.startsWith('PersistentVolumeClaim/'));
+  const keys = states.map(({ key }) => key).filter(isPvcKey);
   const evidence = await verifyPvcs(keys, context, signal);
   return states.map((current) => {
     const state = dataState(evidence.get(current.key));
@@ -185,20 +184,9 @@ async function withVolumeData(
 }
 
 function dataState(evidence: PvcDataState | undefined): Readiness | undefined {
-  switch (evidence?.kind) {
-    case undefined:
-    case 'kept':
-    case 'empty':
-      return undefined;
-    case 'proven':
-    case 'waits-for-pod':
-      return { kind: 'ready' };
-    case 'pending':
-      return { kind: 'progressing', message: evidence.message };
-    case 'refuted':
-      break;
-  }
-  return { kind: 'failed', message: evidence.message };
+  if (evidence === undefined || evidence.kind === 'kept' || evidence.kind === 'empty') return undefined;
+  if (evidence.kind === 'proven' || evidence.kind === 'waits-for-pod') return { kind: 'ready' };
+  return { kind: evidence.kind === 'pending' ? 'progressing' : 'failed', message: evidence.message };
 }
 
 /** Permanent failures take precedence. Objects that a controller has yet to create are polled without backoff. */
@@ -211,13 +199,12 @@ function observeUnapplied(unapplied: readonly Unapplied[]): Observation {
 
 /** A finished Job may be deleted by its TTL before it is checked, and a Helm record may be skipped or pruned. */
 function whenAbsent(captured: KubeObject | undefined): Readiness {
-  if (captured !== undefined && isHelmRecord(captured)) return { kind: 'ready' };
-  return captured?.kind === 'Job' && at(captured, 'spec', 'ttlSecondsAfterFinished') !== undefined
-    ? { kind: 'ready' }
-    : {
-        kind: 'progressing',
-        message: 'was applied but no longer exists; another controller may be deleting it',
-      };
+  const hasTtl = captured?.kind === 'Job' && at(captured, 'spec', 'ttlSecondsAfterFinished') !== undefined;
+  if (hasTtl || (captured !== undefined && isHelmRecord(captured))) return { kind: 'ready' };
+  return {
+    kind: 'progressing',
+    message: 'was applied but no longer exists; another controller may be deleting it',
+  };
 }
 
 interface ObjectState {
@@ -253,15 +240,18 @@ function objectState(
   const waited = between((stepState(cache, step).appliedSince ??= now), now);
   const { stood, ran, pods } = manifestEntry(point.manifest, key) ?? {};
   const { state, remark } = compareWithBaseline(stood, readinessOf(object, readiness), object);
+  const excused = (why: string): ObjectState => ({
+    key,
+    state: { kind: 'ready' },
+    remark: why,
+    needsAttention: true,
+  });
   if (state.kind === 'progressing' && hasNoRunningOperator(object, waited, point))
-    return { key, state: { kind: 'ready' }, remark: NO_OPERATOR_REMARK, needsAttention: true };
+    return excused(NO_OPERATOR_REMARK);
   if (state.kind !== 'ready' && mayUseCopiedSecrets(object, waited, point))
-    return {
-      key,
-      state: { kind: 'ready' },
-      remark: `is not ready (${state.message}), so the application uses the Secrets from the recovery point`,
-      needsAttention: true,
-    };
+    return excused(
+      `is not ready (${state.message}), so the application uses the Secrets from the recovery point`,
+    );
   const servesRecord = () =>
     world.acceptedSpec.dns.records.some(({ hostname }) => routesOf(hostname, objectsIn(point)).includes(key));
   const isOverdue =
@@ -269,7 +259,7 @@ function objectState(
     age >= graceOf(world.plan) &&
     readinessByRules(readiness.rules, object) === undefined;
   if (isOverdue && isUnattached(object, readiness.shown(key)) && !servesRecord())
-    return { key, state: { kind: 'ready' }, remark: UNATTACHED_REMARK, needsAttention: true };
+    return excused(UNATTACHED_REMARK);
   if (object.kind === 'DaemonSet' && replicasOf(object)?.wanted === 0 && readyIn(pods) > 0)
     return { key, state, remark: NO_NODE_REMARK, needsAttention: true };
   const silence = state.kind === 'progressing' ? describeSilentController(object, waited) : undefined;
@@ -326,7 +316,8 @@ async function conclude(
   context: RestoreContext,
   signal: AbortSignal,
 ): Promise<Extract<Observation, { kind: 'done' | 'waiting' | 'failed' }>> {
-  const states = await Promise.all(own.map((state) => withPods(state, context, signal)));
+  const verified = await withVolumeData(own, context, signal);
+  const states = await Promise.all(verified.map((state) => withPods(state, context, signal)));
   const unready = states.filter(({ state }) => state.kind !== 'ready');
   stepState(context.cache, context.step).unready = states
     .filter(({ state, remark }) => state.kind !== 'ready' || remark !== undefined)
@@ -336,11 +327,8 @@ async function conclude(
     const notes = states.flatMap(({ key, remark, needsAttention }) =>
       needsAttention ? [`${key} ${remark}`] : [],
     );
-    return {
-      kind: 'done',
-      message: remarks.length === 0 ? 'ready' : joinMessages(remarks),
-      ...(notes.length > 0 && { notes }),
-    };
+    const message = remarks.length === 0 ? 'ready' : joinMessages(remarks);
+    return { kind: 'done', message, ...(notes.length > 0 && { notes }) };
   }
   const permanent = unready.filter(({ state }) => state.kind === 'failed');
   const watched = unready.map(({ awaited }) => awaited);

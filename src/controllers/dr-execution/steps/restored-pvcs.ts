@@ -10,6 +10,7 @@ import { isRestore } from '../../../domain/records/journal/plan-kind.ts';
 import { wasSwapped } from '../../../recovery/pvc-restore/hold.ts';
 import type { OpenPoint } from '../../../replication/engine.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
+import { findOne } from '../../../system/kube/requests.ts';
 import { PVCS } from '../../../system/kube/resource-types.ts';
 import { plannedSpec } from '../open-point.ts';
 import type { StepContext } from './step.ts';
@@ -25,28 +26,17 @@ export async function verifyPvcs(
   { world, deps, record, point, target }: StepContext & Restored,
   signal: AbortSignal,
 ): Promise<ReadonlyMap<string, PvcDataState>> {
-  if (keys.length === 0) return new Map();
-  const pvcs = isRestore(world.plan) ? await restoredPvcs(keys, { point, target }, signal) : keys;
+  const isRestored = async (key: string): Promise<boolean> => {
+    const ref = parseRefKey(key);
+    const pvc = ref && (await findOne(target, ref, ref, signal));
+    return pvc?.metadata.annotations?.[RECOVERY_POINT_ANNOTATION] === point.manifest.name;
+  };
+  const restored = isRestore(world.plan) ? await Promise.all(keys.map(isRestored)) : undefined;
+  const pvcs = keys.filter((_, index) => restored?.[index] !== false);
   if (pvcs.length === 0) return new Map();
   const states = await deps.restorer(plannedSpec(world)).verifyVolumes(point, pvcs, target, signal);
   record(pvcFindings(states));
   return states;
-}
-
-/** @throws KubeError */
-async function restoredPvcs(
-  keys: readonly string[],
-  { point, target }: Restored,
-  signal: AbortSignal,
-): Promise<readonly string[]> {
-  const type = await target.typeFor({ apiVersion: 'v1', kind: 'PersistentVolumeClaim' }, signal);
-  const isRestored = async (key: string): Promise<boolean> => {
-    const ref = parseRefKey(key);
-    const pvc = ref && type && (await target.get(type, ref, signal));
-    return pvc?.metadata.annotations?.[RECOVERY_POINT_ANNOTATION] === point.manifest.name;
-  };
-  const restored = await Promise.all(keys.map(isRestored));
-  return keys.filter((_, index) => restored[index]);
 }
 
 /** The PVCs of a Restore that already existed, and were therefore left unchanged. */

@@ -12,13 +12,17 @@ import type { ExecutionDeps } from '../deps.ts';
 import type { ActWorld } from '../gather.ts';
 import type { PassReader } from '../running/pass-reader.ts';
 
-export interface StepContext {
-  readonly step: StepStatus;
+/** One pass over a running execution. */
+export interface Pass {
   readonly world: ActWorld;
-  /** Returns this pass's cached reader for a cluster. */
-  readonly readerFor: (target: Cluster) => PassReader;
   readonly cache: Cache;
   readonly deps: ExecutionDeps;
+}
+
+export interface StepContext extends Pass {
+  readonly step: StepStatus;
+  /** Returns this pass's cached reader for a cluster. */
+  readonly readerFor: (target: Cluster) => PassReader;
   /** How long the step has been running. */
   readonly age: Millis;
   /** Adds results for the report to this run's observation, even if the run then fails. */

@@ -15,13 +15,7 @@ import {
   type Length,
   type RunningCapture,
 } from '../../../domain/executions/protection/earliest-deadline.ts';
-import {
-  after,
-  done,
-  type Key,
-  keyText,
-  type Reconcile,
-} from '../../../system/kube/controller/reconciler.ts';
+import { after, done, type Key, keyText, type Next } from '../../../system/kube/controller/reconciler.ts';
 import { linkAbort, waitAtMost } from '../../../system/runtime/deadline.ts';
 import type { JobQueues } from '../../background-jobs.ts';
 import type { CaptureEnd, CaptureSubject } from './capture.ts';
@@ -51,23 +45,6 @@ export type CaptureState =
   | { readonly kind: 'waiting'; readonly ahead: number }
   | { readonly kind: 'running'; readonly since: Instant };
 
-export interface Captures {
-  /** Requests a capture, or updates a waiting request. Ignored while a capture is running. */
-  request(key: Key, desired: DesiredCapture): void;
-  /** Withdraws the request and aborts a running capture. Executions take precedence over captures. */
-  cancel(key: Key): void;
-  state(key: Key): CaptureState;
-  /** The outcome of the last capture, until it is acknowledged. */
-  outcome(key: Key): CaptureEnd | undefined;
-  /**
-   * Call once the outcome is in the status, because a point that is never published is lost. An outcome that arrived
-   * while the status was being written is kept for the next reconcile.
-   */
-  acknowledge(key: Key, published: CaptureEnd): void;
-  /** Called by the workers of the `captures` queue. */
-  readonly reconcile: Reconcile;
-}
-
 /** `callers` receives a scenario when its capture turns out to be slow, and when it ends. */
 export interface CapturesDeps extends JobQueues {
   /** Rejects only when it is aborted. */
@@ -83,7 +60,7 @@ interface Slot {
   running: { readonly stop: AbortController; readonly since: Instant; readonly startedAt: Tick } | undefined;
 }
 
-export function createCaptures(deps: CapturesDeps): Captures {
+export function createCaptures(deps: CapturesDeps) {
   const slots = new Map<string, Slot>();
   const outcomes = new Map<string, CaptureEnd>();
   let latest: { readonly choice: CaptureChoice; readonly at: Tick } | undefined;
@@ -104,7 +81,8 @@ export function createCaptures(deps: CapturesDeps): Captures {
     for (const key of start) deps.queue.add(key);
   };
   return {
-    request(key, desired) {
+    /** Requests a capture, or updates a waiting request. Ignored while a capture is running. */
+    request(key: Key, desired: DesiredCapture): void {
       const name = keyText(key);
       const slot = slots.get(name);
       if (slot === undefined ? slots.size < LONG_QUEUE : slot.desired.length !== desired.length)
@@ -114,7 +92,8 @@ export function createCaptures(deps: CapturesDeps): Captures {
         slots.set(name, { requestedAt, desired, request: requestOf(name, desired), running: undefined });
       deps.queue.add(name);
     },
-    cancel(key) {
+    /** Withdraws the request and aborts a running capture. Executions take precedence over captures. */
+    cancel(key: Key): void {
       const name = keyText(key);
       const slot = slots.get(name);
       outcomes.delete(name);
@@ -122,7 +101,7 @@ export function createCaptures(deps: CapturesDeps): Captures {
       // It may have been offered a slot that it has not taken yet.
       else if (slots.delete(name)) offerFreeSlots();
     },
-    state(key) {
+    state(key: Key): CaptureState {
       const slot = slots.get(keyText(key));
       if (slot === undefined) return { kind: 'idle' };
       if (slot.running !== undefined) return { kind: 'running', since: slot.running.since };
@@ -133,11 +112,17 @@ export function createCaptures(deps: CapturesDeps): Captures {
         other !== slot && other.request.region === slot.request.region;
       return { kind: 'waiting', ahead: ahead.get(name) ?? [...slots.values()].filter(isRival).length };
     },
-    outcome: (key) => outcomes.get(keyText(key)),
-    acknowledge(key, published) {
+    /** The outcome of the last capture, until it is acknowledged. */
+    outcome: (key: Key): CaptureEnd | undefined => outcomes.get(keyText(key)),
+    /**
+     * Call once the outcome is in the status, because a point that is never published is lost. An outcome that arrived
+     * while the status was being written is kept for the next reconcile.
+     */
+    acknowledge(key: Key, published: CaptureEnd): void {
       if (outcomes.get(keyText(key)) === published) outcomes.delete(keyText(key));
     },
-    async reconcile(key, signal) {
+    /** Called by the workers of the `captures` queue. */
+    async reconcile(key: Key, signal: AbortSignal): Promise<Next> {
       const name = keyText(key);
       const slot = slots.get(name);
       if (slot === undefined || slot.running !== undefined) return done;

@@ -5,15 +5,15 @@ import { type StoreSpec } from '../../../api/v1alpha1/dr-scenario-store.ts';
 import type { DRScenarioReason } from '../../../api/v1alpha1/reasons/dr-scenario.ts';
 import { fromRfc3339, type Instant, instant, seconds, toRfc3339 } from '../../../domain/base/time.ts';
 import { secondCopyOf } from '../../../domain/data/mover/repository-health.ts';
-import { inStoreOf, pointData, pointStoreUpdater } from '../../../domain/data/points/point-data.ts';
+import { inStoreOf, pointStoreUpdater } from '../../../domain/data/points/point-data.ts';
 import { type Judgement, lossesIn } from '../../../domain/data/points/source-losses.ts';
 import { copyErrorsOf } from '../../../domain/data/volumes/carry-forward.ts';
 import { isCaptureRequested } from '../../../domain/executions/protection/requested-capture.ts';
 import { describeCycle, describeUnknownEdge } from '../../../domain/graph/types.ts';
 import { InvalidRulesError } from '../../../domain/graph/user-rules/compile.ts';
 import { captureObstacle, UnsettledRestoreError } from '../../../recovery/pvc-restore/unsettled.ts';
-import type { CaptureResult, PublishedPoint, VerifyResult } from '../../../replication/engine.ts';
-import { NewestKeyMissingError } from '../../../replication/points/list.ts';
+import type { CaptureResult, PublishedPoint } from '../../../replication/engine.ts';
+import { NewestKeyMissingError, summaryOf } from '../../../replication/points/list.ts';
 import { readClusterUid } from '../../../system/kube/cluster-uid.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
 import { unlessForbidden } from '../../../system/kube/requests.ts';
@@ -23,7 +23,7 @@ import type { Deps } from '../../deps.ts';
 import { identityOf, outageOf, type ScenarioInputs } from '../inputs.ts';
 import { storedAfterPrune } from '../points/prune.ts';
 import { holdOnMassDeletion, type Outlines } from './hold-deleted-objects.ts';
-import type { CaptureAttempt, CaptureFailure, PointInStore } from './outcome.ts';
+import type { CaptureAttempt, CaptureFailure } from './outcome.ts';
 
 const failure = (reason: DRScenarioReason, message: string): CaptureFailure => ({
   kind: 'failed',
@@ -109,9 +109,15 @@ async function captureAndVerify(
     return { ...result, stored: await prune(result.point) };
   if (result.kind !== 'captured' && result.kind !== 'unchanged') return refusedCapture(result);
   const { point } = result;
-  const verification = await verifyPoint(point, spec, () => points.verify(point, spec, regions, signal));
+  const verification = await points
+    .verify(point, spec, regions, signal)
+    .catch((error: unknown) => toCaptureFailure(error, spec));
   // Prune after a failed verification too, or unverified points and their snapshots would accumulate.
   if (verification.kind === 'failed') return { ...verification, stored: await prune() };
+  if (verification.kind === 'mismatch') {
+    const message = `recovery point ${point.manifest.name} failed verification and will not be used: ${verification.differences.slice(0, 5).join('; ')}`;
+    return { ...failure('VerificationFailed', message), stored: await prune() };
+  }
   const { at: verifiedAt, warnings, restored } = verification;
   const sourceCluster = await unlessForbidden(readClusterUid(access.cluster, signal), undefined);
   const comparison = { inputs, spec, points, sourceCluster, outlines: deps.outlines, now: verifiedAt };
@@ -167,35 +173,6 @@ function awaitedSince({ object, parsed: { status }, executions }: ScenarioInputs
   return since === undefined ? undefined : instant(since + seconds(1));
 }
 
-async function verifyPoint(
-  { manifest }: PublishedPoint,
-  spec: DRScenarioSpec,
-  verify: () => Promise<VerifyResult>,
-) {
-  try {
-    const verified = await verify();
-    if (verified.kind === 'verified') return verified;
-    const differences = verified.differences.slice(0, 5).join('; ');
-    return failure(
-      'VerificationFailed',
-      `recovery point ${manifest.name} failed verification and will not be used: ${differences}`,
-    );
-  } catch (error) {
-    return toCaptureFailure(error, spec);
-  }
-}
-
-const summaryOf = ({ manifest, digest }: PublishedPoint): PointInStore => ({
-  name: manifest.name,
-  ...(manifest.sequence === undefined ? {} : { sequence: manifest.sequence }),
-  capturedAt: manifest.capturedAt,
-  objects: manifest.objects.length,
-  bytes: manifest.archive.bytes,
-  digest,
-  sourceRegion: manifest.sourceRegion,
-  ...pointData(manifest),
-});
-
 /** Whether the status lists this point as the newest verified one. If not, it must be verified again. */
 function isNewestVerified(
   { parsed }: ScenarioInputs,
@@ -211,13 +188,10 @@ function isNewestVerified(
 export function refusedCapture(
   result: Exclude<CaptureResult, { kind: 'captured' | 'unchanged' }>,
 ): CaptureFailure {
-  if (result.kind === 'incomplete')
-    return {
-      kind: 'failed',
-      reason: result.isDatabaseLocked ? 'DatabaseLocked' : 'CaptureFailed',
-      message: result.messages.slice(0, 5).join('; '),
-      copyErrors: result.copyErrors,
-    };
+  if (result.kind === 'incomplete') {
+    const reason = result.isDatabaseLocked ? 'DatabaseLocked' : 'CaptureFailed';
+    return { ...failure(reason, result.messages.slice(0, 5).join('; ')), copyErrors: result.copyErrors };
+  }
   if (result.kind === 'nothing-selected') {
     const { missingNamespaces: missing } = result;
     const message =

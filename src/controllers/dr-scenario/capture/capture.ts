@@ -4,17 +4,24 @@
  */
 
 import type { DnsRecordSpec, DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
-import { between, fromRfc3339, type Instant, tick } from '../../../domain/base/time.ts';
+import { between, tick } from '../../../domain/base/time.ts';
 import { SPEC_REJECTION_REASONS } from '../../../domain/executions/protection/validate-spec.ts';
 import { dnsSwitchProblem, recordsKeyOf } from '../../../domain/graph/dns/desired.ts';
 import { encryptionProblem } from '../../../replication/points/store-checks.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
+import { orError } from '../../../system/runtime/deadline.ts';
 import { describeError } from '../../../system/runtime/log.ts';
 import type { Deps } from '../../deps.ts';
 import type { Announcement } from '../dns/dns-state.ts';
 import { identityOf, newestPointOf, type ScenarioInputs } from '../inputs.ts';
 import { type CaptureDeps, type CaptureSpec, captureWithSpec } from './capture-with-spec.ts';
-import type { CaptureAttempt, CaptureFindings, CaptureOutcome, SpecCheck } from './outcome.ts';
+import {
+  type CaptureAttempt,
+  type CaptureFindings,
+  type CaptureOutcome,
+  type SpecCheck,
+  stateTimeOf,
+} from './outcome.ts';
 
 /** The scenario to capture, and the spec to use. */
 export interface CaptureSubject extends CaptureSpec {
@@ -34,7 +41,7 @@ export async function capture(
   const [startTick, startInstant] = [deps.clock.tick(), deps.clock.now()];
   const outcome = await captureSubject(subject, deps, signal);
   // Schedule from the time of the captured state, which may precede the start, or the next capture would be late.
-  const early = Math.max(0, startInstant - (asOf(outcome) ?? startInstant));
+  const early = Math.max(0, startInstant - (stateTimeOf(outcome) ?? startInstant));
   const [startedAt, took] = [tick(startTick - early), between(startTick, deps.clock.tick())];
   const encryption = await encryptionFindings(outcome, subject, deps, signal);
   return { ...outcome, ...encryption, missing: missingOf(outcome), startedAt, took };
@@ -59,11 +66,6 @@ async function encryptionFindings(
 const missingOf = (outcome: CaptureAttempt): readonly string[] | undefined =>
   outcome.missing ?? (outcome.kind === 'failed' ? undefined : outcome.point.manifest.missingNamespaces);
 
-function asOf(outcome: CaptureAttempt): Instant | undefined {
-  if (outcome.kind === 'failed') return undefined;
-  return outcome.kind === 'unchanged' ? outcome.asOf : fromRfc3339(outcome.point.manifest.capturedAt);
-}
-
 /** Tries the edited spec first and falls back to the accepted one, so that a bad edit costs no recovery point. */
 async function captureSubject(
   { inputs, generation, candidate, ...specs }: CaptureSubject,
@@ -74,12 +76,8 @@ async function captureSubject(
     const tried = await captureWithSpec(inputs, candidate, deps, signal);
     const specCheck = checkSpec(tried, candidate.generation);
     if (specCheck?.refused === undefined) return { ...tried, specCheck };
-    const { missing } = tried.kind === 'failed' ? tried : {};
-    return {
-      ...(await captureIgnoringDeletedEdges(inputs, specs, deps, signal)),
-      specCheck,
-      ...(missing && { missing }),
-    };
+    const accepted = await captureIgnoringDeletedEdges(inputs, specs, deps, signal);
+    return { ...accepted, specCheck, ...(tried.missing && { missing: tried.missing }) };
   }
   const result = await captureIgnoringDeletedEdges(inputs, specs, deps, signal);
   return generation === undefined ? result : { ...result, specCheck: checkSpec(result, generation) };
@@ -166,16 +164,11 @@ function publishRecords(
   const scenario = identityOf(inputs);
   const publishRecord = async (record: DnsRecordSpec): Promise<Announcement> => {
     const { hostname } = record;
-    try {
-      const request = { scenario, record, side: 'source', regionName, region } as const;
-      const result = await deps.announcer.announce(request, signal);
-      return result.kind === 'announced'
-        ? { hostname, stuck: dnsSwitchProblem(record, result.desired.targets) }
-        : { hostname, problem: result.message };
-    } catch (error) {
-      if (!(error instanceof KubeError)) throw error;
-      return { hostname, problem: error.message };
-    }
+    const request = { scenario, record, side: 'source', regionName, region } as const;
+    const result = await orError(deps.announcer.announce(request, signal), KubeError);
+    return result instanceof KubeError || result.kind !== 'announced'
+      ? { hostname, problem: result.message }
+      : { hostname, stuck: dnsSwitchProblem(record, result.desired.targets) };
   };
   return Promise.all(spec.dns.records.map(publishRecord));
 }

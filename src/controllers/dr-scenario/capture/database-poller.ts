@@ -3,7 +3,7 @@
  * instead would push older recovery points out of retention.
  */
 
-import { fromRfc3339, millis, seconds } from '../../../domain/base/time.ts';
+import { millis, seconds } from '../../../domain/base/time.ts';
 import { hasChangedSince, unpreparedIn } from '../../../domain/data/databases/unprepared.ts';
 import type { PastCaptures, Unprepared } from '../../../domain/executions/protection/past-captures.ts';
 import { runScript } from '../../../replication/databases/run-script.ts';
@@ -14,14 +14,8 @@ import { PODS } from '../../../system/kube/resource-types.ts';
 import { outcomeOf } from '../../../system/request-outcome.ts';
 import { createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
 import type { Deps } from '../../deps.ts';
-import type { FeatureJob } from '../feature.ts';
 import { identityOf, outageOf, type ScenarioInputs } from '../inputs.ts';
-import type { CaptureOutcome } from './outcome.ts';
-
-export interface DatabasePoller extends FeatureJob {
-  /** Updates the polling request, and returns the capture history with any change that calls for a capture. */
-  poll(key: Key, inputs: ScenarioInputs, history: PastCaptures): PastCaptures;
-}
+import { type CaptureOutcome, stateTimeOf } from './outcome.ts';
 
 interface PollRequest extends Unprepared {
   readonly scenario: Principal;
@@ -40,13 +34,13 @@ export function unpreparedAfter(capture: CaptureOutcome): Unprepared | undefined
   if (capture.kind === 'failed') return undefined;
   const { manifest } = capture.point;
   const databases = unpreparedIn(manifest.volumes).slice(0, MAX_POLLED);
-  const capturedAt = capture.kind === 'unchanged' ? capture.asOf : fromRfc3339(manifest.capturedAt);
+  const capturedAt = stateTimeOf(capture);
   return databases.length === 0 || capturedAt === undefined
     ? undefined
     : { databases, capturedAt, region: manifest.sourceRegion, generation: capture.specCheck?.generation };
 }
 
-export function createDatabasePoller(deps: JobQueues & Deps<'clusters' | 'clock'>): DatabasePoller {
+export function createDatabasePoller(deps: JobQueues & Deps<'clusters' | 'clock'>) {
   const { clusters, clock } = deps;
   const jobs = createBackgroundJobs<PollRequest, PollResult>(deps, {
     work: async (request, _before, signal) => {
@@ -63,8 +57,10 @@ export function createDatabasePoller(deps: JobQueues & Deps<'clusters' | 'clock'
     next: () => after(millis(POLL_INTERVAL / 2)),
   });
   return {
-    ...jobs,
-    poll: (key, inputs, history) => {
+    cancel: (key: Key) => jobs.cancel(key),
+    reconcile: jobs.reconcile,
+    /** Updates the polling request, and returns the capture history with any change that calls for a capture. */
+    poll: (key: Key, inputs: ScenarioInputs, history: PastCaptures): PastCaptures => {
       const { acceptedSpec, acceptedGeneration } = inputs.parsed.status;
       const unprepared =
         history.change === undefined && !acceptedSpec?.suspend ? history.unprepared : undefined;

@@ -1,5 +1,5 @@
 /** Decides when the next capture of a scenario is due. Pure. */
-import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
+import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { DRScenarioReason } from '../../../api/v1alpha1/reasons/dr-scenario.ts';
 import { fnv1a } from '../../../domain/base/fnv1a.ts';
 import {
@@ -74,7 +74,13 @@ export function scheduleNextCapture(
     ? withinLimit(requestedCapture(history), history, limit)
     : outsideWindows(spec.replication.schedule.exclusionWindows, history, now.instant, limited);
   if (due.delay > 0) return { kind: 'wait', ...due };
-  return { kind: 'now', ...captureRank(inputs, pastCaptures, rpo, now) };
+  // A due capture is ranked by when the current recovery point exceeds the RPO, and by its expected duration.
+  const deadline = captureDeadline(
+    pastCaptures,
+    rpo,
+    tick(now.tick + rpo - ageOfPoint(inputs, rpo, now.instant)),
+  );
+  return { kind: 'now', deadline, length: expectedLength(inputs, pastCaptures) };
 }
 
 function outsideWindows(
@@ -99,21 +105,9 @@ function outsideWindows(
 /** A stable number from 0 to 1 that staggers scenarios. */
 const spreadOf = (uid: string): number => fnv1a(uid) / 0xff_ff_ff_ff;
 
-/** Ranks a due capture by when the current recovery point exceeds the RPO and by its expected duration. */
-function captureRank(
-  inputs: ScenarioInputs,
-  history: PastCaptures,
-  rpo: Millis,
-  now: Now,
-): { readonly deadline: Tick; readonly length: Length } {
-  const expires = tick(now.tick + rpo - ageOfPoint(inputs, rpo, now.instant));
-  return { deadline: captureDeadline(history, rpo, expires), length: expectedLength(inputs, history) };
-}
-
 /** Only used for ranking, so wall-clock time will do. Without a point, the RPO counts as missed since creation. */
 function ageOfPoint({ object, parsed }: ScenarioInputs, rpo: Millis, now: Instant): Millis {
-  const { recoveryPoint } = parsed.status;
-  const current = recoveryPoint === undefined ? undefined : currentAsOf(recoveryPoint);
+  const current = parsed.status.recoveryPoint && currentAsOf(parsed.status.recoveryPoint);
   // A point dated in the future must not delay the next capture, which will establish its real age.
   if (current !== undefined) return millis(Math.max(0, elapsed(current, now)));
   const created = fromRfc3339(object.metadata.creationTimestamp ?? '') ?? now;
@@ -123,7 +117,12 @@ function ageOfPoint({ object, parsed }: ScenarioInputs, rpo: Millis, now: Instan
 /** Until this process has attempted a capture, uses the durations that an earlier process wrote to the status. */
 function expectedLength({ parsed }: ScenarioInputs, { last, durations }: PastCaptures): Length {
   if (last !== undefined) return lengthOf(last.took, durations);
-  const { lastDurationMillis, lastCaptureMillis, wasFirstCopy } = parsed.status.replication ?? {};
-  const known = lastCaptureMillis === undefined || wasFirstCopy === true ? [] : [millis(lastCaptureMillis)];
-  return lengthOf(lastDurationMillis === undefined ? undefined : millis(lastDurationMillis), known);
+  const { lastDurationMillis: took } = parsed.status.replication ?? {};
+  return lengthOf(took === undefined ? undefined : millis(took), lastCapture(parsed.status));
+}
+
+/** The one duration that an earlier process wrote to the status. */
+export function lastCapture({ replication }: DRScenarioStatus): readonly Millis[] {
+  const duration = replication?.lastCaptureMillis;
+  return duration === undefined || replication?.wasFirstCopy === true ? [] : [millis(duration)];
 }

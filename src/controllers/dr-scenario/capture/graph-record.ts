@@ -6,7 +6,7 @@
 
 import { createHash } from 'node:crypto';
 import type { KubeObject } from '../../../api/object.ts';
-import { FIELD_MANAGER, isOurs, SCENARIO_LABEL, scenarioLabel } from '../../../api/ownership.ts';
+import { isOurs, SCENARIO_LABEL, scenarioLabel } from '../../../api/ownership.ts';
 import {
   GRAPH_DIGEST_ANNOTATION,
   GRAPH_KEY,
@@ -14,11 +14,13 @@ import {
 } from '../../../api/v1alpha1/graph-config-map.ts';
 import { type GraphRecord, graphFingerprint } from '../../../domain/graph/render/record.ts';
 import { pack } from '../../../domain/graph/render/record-codec.ts';
+import type { Cluster } from '../../../system/kube/cluster.ts';
 import { keyText } from '../../../system/kube/controller/reconciler.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
 import { CONFIG_MAPS } from '../../../system/kube/resource-types.ts';
+import { orError } from '../../../system/runtime/deadline.ts';
 import type { Deps } from '../../deps.ts';
-import { ownerReference } from '../../resources.ts';
+import { applyConfigMap, ownerReference } from '../../resources.ts';
 
 /**
  * Publishes the graph, or logs why it cannot be published.
@@ -30,7 +32,8 @@ export async function recordGraph(
   deps: Deps<'objective' | 'log'>,
   signal: AbortSignal,
 ): Promise<void> {
-  const problem = record && (await publishGraph(scenario, record, deps, signal));
+  const result = record && (await orError(publishGraph(scenario, record, deps.objective, signal), KubeError));
+  const problem = result instanceof KubeError ? result.message : result;
   if (problem !== undefined)
     deps.log.warn(
       { scenario: keyText(scenario.metadata) },
@@ -38,46 +41,30 @@ export async function recordGraph(
     );
 }
 
-/** @returns why it was not written */
+/** @returns why it was not written. @throws KubeError */
 async function publishGraph(
   scenario: KubeObject,
   record: GraphRecord,
-  { objective }: Deps<'objective'>,
+  objective: Cluster,
   signal: AbortSignal,
 ): Promise<string | undefined> {
-  const { namespace = '', name } = scenario.metadata;
+  const { namespace = '', name, uid } = scenario.metadata;
   const digest = `sha256:${createHash('sha256').update(graphFingerprint(record)).digest('hex')}`;
   const key = { namespace, name: graphConfigMapName(name) };
-  try {
-    const present = await objective.get(CONFIG_MAPS, key, signal);
-    if (present !== undefined && !isOurs(present, { namespace, name }))
-      return `ConfigMap ${namespace}/${key.name} is not managed by this scenario: rename or delete it`;
-    if (present?.metadata.annotations?.[GRAPH_DIGEST_ANNOTATION] === digest) return undefined;
-    const packed = await pack(record);
-    if (packed.kind === 'too-large')
-      return `${record.units.length} units do not fit into a ConfigMap, even without evidence`;
-    const configMap = configMapOf(scenario, digest, packed.text);
-    await objective.apply(configMap, { fieldManager: FIELD_MANAGER, force: true }, signal);
-    return undefined;
-  } catch (error) {
-    if (error instanceof KubeError) return error.message;
-    throw error;
-  }
-}
-
-function configMapOf(scenario: KubeObject, digest: string, graph: string): KubeObject {
-  const { namespace = '', name, uid } = scenario.metadata;
-  return {
-    apiVersion: 'v1',
-    kind: 'ConfigMap',
-    metadata: {
-      name: graphConfigMapName(name),
-      namespace,
-      labels: { [SCENARIO_LABEL]: scenarioLabel({ namespace, name }) },
-      annotations: { [GRAPH_DIGEST_ANNOTATION]: digest },
-      // Kubernetes deletes the ConfigMap with its scenario.
-      ...(uid === undefined ? {} : { ownerReferences: [ownerReference(scenario)] }),
-    },
-    data: { [GRAPH_KEY]: graph },
+  const present = await objective.get(CONFIG_MAPS, key, signal);
+  if (present !== undefined && !isOurs(present, { namespace, name }))
+    return `ConfigMap ${namespace}/${key.name} is not managed by this scenario: rename or delete it`;
+  if (present?.metadata.annotations?.[GRAPH_DIGEST_ANNOTATION] === digest) return undefined;
+  const packed = await pack(record);
+  if (packed.kind === 'too-large')
+    return `${record.units.length} units do not fit into a ConfigMap, even without evidence`;
+  const metadata = {
+    ...key,
+    labels: { [SCENARIO_LABEL]: scenarioLabel({ namespace, name }) },
+    annotations: { [GRAPH_DIGEST_ANNOTATION]: digest },
+    // Kubernetes deletes the ConfigMap with its scenario.
+    ...(uid === undefined ? {} : { ownerReferences: [ownerReference(scenario)] }),
   };
+  await applyConfigMap(objective, { metadata, data: { [GRAPH_KEY]: packed.text } }, signal);
+  return undefined;
 }

@@ -15,15 +15,10 @@ import type { Principal } from '../../../system/kube/cluster.ts';
 import { after, done, type Key } from '../../../system/kube/controller/reconciler.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
 import { NAMESPACES } from '../../../system/kube/resource-types.ts';
+import { orError } from '../../../system/runtime/deadline.ts';
 import { createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
 import type { Deps } from '../../deps.ts';
-import type { FeatureJob } from '../feature.ts';
 import { identityOf, outageOf, type ScenarioInputs } from '../inputs.ts';
-
-export interface NamespacePoller extends FeatureJob {
-  /** Updates the polling request, and returns the capture history with the changes seen in the source. */
-  poll(key: Key, inputs: ScenarioInputs, history: PastCaptures | undefined): PastCaptures;
-}
 
 interface PollRequest {
   readonly scenario: Principal;
@@ -33,7 +28,7 @@ interface PollRequest {
 
 const POLL_INTERVAL = seconds(3);
 
-export function createNamespacePoller(deps: JobQueues & Deps<'clusters'>): NamespacePoller {
+export function createNamespacePoller(deps: JobQueues & Deps<'clusters'>) {
   const jobs = createBackgroundJobs<PollRequest, readonly string[]>(deps, {
     work: async (awaited, before = [], signal) => {
       const present = await existingNamespaces(awaited, deps, signal);
@@ -42,8 +37,10 @@ export function createNamespacePoller(deps: JobQueues & Deps<'clusters'>): Names
     next: (present) => (present === undefined ? done : after(POLL_INTERVAL)),
   });
   return {
-    ...jobs,
-    poll: (key, inputs, history = NO_PAST_CAPTURES) => {
+    cancel: (key: Key) => jobs.cancel(key),
+    reconcile: jobs.reconcile,
+    /** Updates the polling request, and returns the capture history with the changes seen in the source. */
+    poll: (key: Key, inputs: ScenarioInputs, history: PastCaptures = NO_PAST_CAPTURES): PastCaptures => {
       const region = sourceOf(inputs);
       const isDown = region !== undefined && outageOf(inputs, region) !== undefined;
       const { missing: names = [] } = history;
@@ -70,12 +67,9 @@ async function existingNamespaces(
   if (access.kind === 'unavailable') return [];
   const present: string[] = [];
   for (const name of names) {
-    try {
-      if (isPresent(await access.cluster.get(NAMESPACES, { name }, signal))) present.push(name);
-    } catch (error) {
-      if (!(error instanceof KubeError) || signal.aborted) throw error;
-      return present;
-    }
+    const namespace = await orError(access.cluster.get(NAMESPACES, { name }, signal), KubeError, signal);
+    if (namespace instanceof KubeError) break;
+    if (isPresent(namespace)) present.push(name);
   }
   return present;
 }

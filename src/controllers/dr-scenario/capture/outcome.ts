@@ -3,11 +3,9 @@ import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { PointStatus } from '../../../api/v1alpha1/dr-scenario-points.ts';
 import type { StoreSpec } from '../../../api/v1alpha1/dr-scenario-store.ts';
 import type { DRScenarioReason } from '../../../api/v1alpha1/reasons/dr-scenario.ts';
-import type { Instant, Millis, Tick } from '../../../domain/base/time.ts';
+import { fromRfc3339, type Instant, type Millis, type Tick } from '../../../domain/base/time.ts';
 import type { Judgement } from '../../../domain/data/points/source-losses.ts';
 import type { PublishedPoint } from '../../../replication/engine.ts';
-
-// Types for the contents of a scenario's store.
 
 /** A recovery point as the store lists it. */
 export interface PointInStore extends Omit<PointStatus, 'verifiedAt' | 'confirmedAt' | 'store'> {
@@ -92,6 +90,12 @@ export interface CaptureFailure extends CaptureFindings {
 }
 
 export type CaptureAttempt = CaptureSuccess | UnchangedSource | CaptureFailure;
+
+/** When the source was in the state that was captured or confirmed. */
+export function stateTimeOf(attempt: CaptureAttempt): Instant | undefined {
+  if (attempt.kind === 'failed') return undefined;
+  return attempt.kind === 'unchanged' ? attempt.asOf : fromRfc3339(attempt.point.manifest.capturedAt);
+}
 
 export type CaptureOutcome = CaptureAttempt & {
   /** The monotonic time of the captured state: the start of the capture or slightly earlier. */

@@ -67,14 +67,9 @@ function lastRun(
     lastResult: succeeded ? ('Succeeded' as const) : ('Failed' as const),
     wasUnreachable:
       !succeeded && (capture.reason === 'SourceUnavailable' || capture.reason === 'RecoveryUnavailable'),
-    lastMessage: messageOf(capture),
+    lastMessage: [resultOf(capture), capture.stored?.problem].filter(Boolean).join('; '),
     consecutiveFailures: succeeded ? 0 : (before?.consecutiveFailures ?? 0) + 1,
   };
-}
-
-function messageOf(capture: CaptureOutcome): string {
-  const result = resultOf(capture);
-  return capture.stored?.problem === undefined ? result : `${result}; ${capture.stored.problem}`;
 }
 
 function resultOf(capture: CaptureOutcome): string {

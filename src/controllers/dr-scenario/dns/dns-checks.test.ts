@@ -45,7 +45,7 @@ function answering(first: string) {
     const request = dnsCheckRequestOf(inputs, { effectiveSpec: inputs.parsed.spec, running: undefined });
     checks.start(key, request);
     await checks.reconcile(key, signal);
-    return checks.start(key, request)?.names.map(({ state }) => state);
+    return checks.start(key, request)?.map(({ state }) => state);
   };
   return { look, clock, served, asked: () => asked };
 }

@@ -10,7 +10,7 @@ import { type Desired, type DnsRecord, desiredOf, ttlOf } from '../../../domain/
 import { dnsCondition } from '../../../domain/graph/dns/state.ts';
 import { classifyDnsRecord, type DnsRecordCheck } from '../../../domain/graph/dns/switch-readiness.ts';
 import type { PublishedRecord } from '../../../recovery/dns/external-dns.ts';
-import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
+import { createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
 import type { Deps } from '../../deps.ts';
 import type { Decision } from '../decide.ts';
 import type { Feature } from '../feature.ts';
@@ -24,13 +24,6 @@ export interface DnsCheckRequest {
   readonly names: readonly PublishedRecord[];
 }
 
-/** The result of the last check of a scenario's DNS records. */
-export interface DnsCheckResult {
-  readonly names: readonly DnsRecordCheck[];
-  /** Identifies the records and settings that were checked. */
-  readonly inputKey: string;
-}
-
 type DnsChecksDeps = JobQueues & Deps<'authority' | 'resolveHost' | 'clock'>;
 
 const READY_INTERVAL = minutes(1);
@@ -40,7 +33,7 @@ const NOT_READY_INTERVAL = seconds(10);
 export const dnsCheckFeature: Feature<typeof createDnsChecks, readonly DnsRecordCheck[]> = {
   pool: { name: 'names', workers: 4 },
   create: createDnsChecks,
-  start: (job, { key, inputs, decision }) => job.start(key, dnsCheckRequestOf(inputs, decision))?.names,
+  start: (job, { key, inputs, decision }) => job.start(key, dnsCheckRequestOf(inputs, decision)),
   status(checkedRecords, { inputs, decision, announcements }) {
     const { effectiveSpec: spec } = decision;
     const state = spec && currentDnsState(inputs, decision, spec, { announcements, checkedRecords });
@@ -57,53 +50,32 @@ export function dnsCheckRequestOf(
   return { namespace: object.metadata.namespace ?? '', spec: effectiveSpec, names: [...names.values()] };
 }
 
-export function createDnsChecks(deps: DnsChecksDeps): BackgroundJobs<DnsCheckRequest, DnsCheckResult> {
-  const jobs = createBackgroundJobs<DnsCheckRequest, DnsCheckResult>(deps, {
-    work: (request, _last, signal) => checkRecords(request, deps, signal),
+export function createDnsChecks(deps: DnsChecksDeps) {
+  return createBackgroundJobs<DnsCheckRequest, readonly DnsRecordCheck[]>(deps, {
+    work: (request, _last, signal) =>
+      Promise.all(request.spec.dns.records.map((record) => checkRecord(record, request, deps, signal))),
     cache: {
       clock: deps.clock,
-      inputKey: inputKeyOf,
-      refreshAfter: ({ names }) =>
-        names.every(({ state }) => state === 'ready') ? READY_INTERVAL : NOT_READY_INTERVAL,
+      inputKey: ({ spec, names }) => JSON.stringify([spec.dns, names]),
+      refreshAfter: (checks) =>
+        checks.every(({ state }) => state === 'ready') ? READY_INTERVAL : NOT_READY_INTERVAL,
+      // A result from before the records were switched no longer applies.
+      hidesOutdated: true,
     },
   });
-  return {
-    ...jobs,
-    start: (key, request) => {
-      const last = jobs.start(key, request);
-      // A result from before the records were switched no longer applies.
-      return request !== undefined && last?.inputKey === inputKeyOf(request) ? last : undefined;
-    },
-  };
-}
-
-const inputKeyOf = ({ spec, names }: DnsCheckRequest): string => JSON.stringify([spec.dns, names]);
-
-async function checkRecords(
-  request: DnsCheckRequest,
-  deps: DnsChecksDeps,
-  signal: AbortSignal,
-): Promise<DnsCheckResult> {
-  const results = await Promise.all(
-    request.spec.dns.records.map(async (record) => {
-      const name = request.names.find(({ hostname }) => hostname === record.hostname);
-      if (name !== undefined) return checkRecord(record, name, request, deps, signal);
-      const { hostname } = record;
-      const message = `${hostname} has not been published to external-dns yet`;
-      return { hostname, state: 'unclear', message } as const;
-    }),
-  );
-  return { names: results, inputKey: inputKeyOf(request) };
 }
 
 async function checkRecord(
   record: DnsRecord,
-  { targets, region, service, ttl }: PublishedRecord,
-  { namespace, spec }: DnsCheckRequest,
+  { namespace, spec, names }: DnsCheckRequest,
   { authority, resolveHost }: DnsChecksDeps,
   signal: AbortSignal,
 ): Promise<DnsRecordCheck> {
   const { hostname } = record;
+  const published = names.find((name) => name.hostname === hostname);
+  if (published === undefined)
+    return { hostname, state: 'unclear', message: `${hostname} has not been published to external-dns yet` };
+  const { targets, region, service, ttl } = published;
   const desired: Desired = { hostname, ttl: ttl ?? ttlOf(record), targets };
   const servers = spec.dns.authoritativeServers;
   const [views, claims] = await Promise.all([

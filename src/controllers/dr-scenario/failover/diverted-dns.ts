@@ -35,25 +35,18 @@ export function divertedRecordsOf(
     const move = newestSwitch(inputs, hostname);
     // If the region annotation was removed from the Service, the next publication restores it.
     const isDoubtful = announced !== undefined && inputs.parsed.status.activeRegion === undefined;
-    const region = announced?.region ?? move?.region ?? (isDoubtful ? undefined : source.region);
+    const region =
+      announced?.region ?? move?.status.plan?.recoveryRegion ?? (isDoubtful ? undefined : source.region);
     if (region === source.region) return [];
     return [{ hostname, region, service: announced?.service, execution: move?.name }];
   });
 }
 
-interface DnsSwitch {
-  readonly name: string;
-  readonly region: string;
-}
-
 /** The newest execution whose journal shows that it switched the record. */
-function newestSwitch(inputs: ScenarioInputs, hostname: string): DnsSwitch | undefined {
+function newestSwitch(inputs: ScenarioInputs, hostname: string): ExecutionView | undefined {
   return inputs.executions
-    .filter((execution) => stillApplies(execution, inputs) && hasSwitched(execution, hostname))
+    .filter((one) => one.status.plan !== undefined && stillApplies(one, inputs) && hasSwitched(one, hostname))
     .toSorted((a, b) => (a.status.startedAt ?? '').localeCompare(b.status.startedAt ?? ''))
-    .flatMap(({ name, status: { plan } }) =>
-      plan === undefined ? [] : [{ name, region: plan.recoveryRegion }],
-    )
     .at(-1);
 }
 
@@ -90,9 +83,11 @@ export function describeDivertedRecords(
     status.activeRegion === undefined
       ? 'This scenario has no record of a failover. To keep DNS as it is, swap source and recovery in the spec, both for the regions and in each record.'
       : 'To finish the failover, create another DRExecution, which continues from the current state.';
+  // Without its Service, a record is assumed to point to the last execution's target until that execution is deleted.
+  const executions = new Set(away.flatMap((record) => (hasService(record) ? [] : (record.execution ?? []))));
   const back = [
     ...(away.some(hasService) ? [annotateStep(object, source.region)] : []),
-    ...deleteExecutionSteps(away),
+    ...(executions.size > 0 ? [`delete DRExecution ${[...executions].join(', ')}`] : []),
   ];
   const backward = `To go back to ${source.region}, first check that the workload is healthy there, then ${back.join(', and ')}.`;
   return `${where}. Until you choose a region, Antipode leaves DNS unchanged and does not capture from ${source.region}. ${forward} ${backward}`;
@@ -106,10 +101,4 @@ const hasService = ({ service }: DivertedRecord): boolean => service !== undefin
 function annotateStep({ metadata: { namespace = '', name } }: KubeObject, region: string): string {
   const label = `${SCENARIO_LABEL}=${scenarioLabel({ namespace, name })}`;
   return `run in the objective cluster: kubectl -n ${namespace} annotate service -l ${label} --overwrite ${REGION_ANNOTATION}=${region}`;
-}
-
-/** Without its Service, a record is assumed to point to the last execution's target until that execution is deleted. */
-function deleteExecutionSteps(away: readonly DivertedRecord[]): readonly string[] {
-  const executions = away.flatMap((name) => (hasService(name) ? [] : (name.execution ?? [])));
-  return executions.length === 0 ? [] : [`delete DRExecution ${[...new Set(executions)].join(', ')}`];
 }

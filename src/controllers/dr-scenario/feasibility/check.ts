@@ -151,7 +151,9 @@ export async function checkFeasibility(
     const message = isTimeout ? `${region} did not respond in time` : explainFailure(error);
     const fields = { scenario: keyText(request.scenario), cluster: region };
     deps.log.warn({ ...fields, error: describeError(error) }, 'the feasibility check could not run');
-    return { ...unknownResult(cache, request, message, deps), footprint, platform, lacking, wasCompared };
+    const { point, generation } = request;
+    const known = { graph: undefined, lacks: [], ...cache, footprint, platform, lacking, wasCompared };
+    return { ...known, point, generation, fingerprint: undefined, ...skippedResult(message, deps) };
   }
 }
 
@@ -164,7 +166,7 @@ async function comparePlatforms<T>(
 ): Promise<Answer<T> | undefined> {
   const { clock, clusters } = deps;
   const target = connect(request, deps);
-  if (target.kind === 'unreachable') return undefined;
+  if (typeof target === 'string') return undefined;
   const source = clusters.region(request.spec.source.region, request.scenario);
   if (source.kind === 'unavailable') return { kind: 'failed', problem: source.message };
   const facts = { request, clock, stored: opened.stored, restored: withoutFailures(opened) };
@@ -237,10 +239,6 @@ const hasSameRules = (
   isFenced === isFencedIn(request) &&
   regionSettings === regionSettingsOf(request);
 
-/** A started check is finished even if a newer point exists, or a busy source would never get a result. */
-const checkInProgress = (request: FeasibilityRequest, cache: FeasibilityCache | undefined) =>
-  cache !== undefined && hasSameRules(cache, request) ? cache.inProgress : undefined;
-
 /**
  * Opens the point to check. This is outside the pass deadline, which is meant for the recovery cluster, because the
  * store may be slow.
@@ -252,8 +250,8 @@ async function openPoint(
   { points, clock }: FeasibilityCheckDeps,
   signal: AbortSignal,
 ): Promise<OpenedPoint> {
-  const before = checkInProgress(request, cache);
-  if (before !== undefined) return before.opened;
+  // A started check is finished even if a newer point exists, or a busy source would never get a result.
+  if (cache?.inProgress !== undefined && hasSameRules(cache, request)) return cache.inProgress.opened;
   const { scenario, spec, point } = request;
   const open = async (limited: AbortSignal): Promise<OpenedPoint> => {
     const stored = await points(spec, scenario).open(point, limited);
@@ -272,10 +270,13 @@ async function runPass(
   signal: AbortSignal,
 ): Promise<FeasibilityCache> {
   const { spec, generation, scenario } = request;
-  const before = checkInProgress(request, cache);
   const fingerprint = fingerprintOf(opened.captured);
-  if (cache !== undefined && isResultCurrent(cache, request, fingerprint, deps.clock.tick()))
-    return { ...cache, point: request.point };
+  const known = cache !== undefined && hasSameRules(cache, request) ? cache : undefined;
+  const isFresh =
+    known?.checkedAt !== undefined && between(known.checkedAt, deps.clock.tick()) < lifetimeOf(known);
+  // A point whose capture this process did not observe may still have the content that was already checked.
+  if (isFresh && known.fingerprint === fingerprint && known.answer.kind === 'rehearsed')
+    return { ...known, point: request.point };
   const { units, edges } = opened.manifest;
   const target = connect(request, deps);
   const current = {
@@ -286,7 +287,7 @@ async function runPass(
     fingerprint,
     graph: { units, edges },
     lacks: cache?.lacks ?? [],
-    acceptances: cache !== undefined && hasSameRules(cache, request) ? cache.acceptances : undefined,
+    acceptances: known?.acceptances,
     answer: cache?.answer ?? {
       kind: 'not-rehearsed' as const,
       message: 'the dry run in the recovery cluster is in progress',
@@ -295,11 +296,11 @@ async function runPass(
     inProgress: undefined,
   };
   const checkable = withoutFailures(opened);
-  if (target.kind === 'unreachable') {
+  if (typeof target === 'string') {
     const lacks = await missingDependencies({ point: checkable, request }, signal);
-    return { ...current, lacks, ...skippedResult(target.message, deps) };
+    return { ...current, lacks, ...skippedResult(target, deps) };
   }
-  const progress = { dryRun: before?.dryRun, earlier: current.acceptances };
+  const progress = { dryRun: known?.inProgress?.dryRun, earlier: current.acceptances };
   const gathered = await gatherInputs(
     { point: checkable, spec, scenario, region: target, clock: deps.clock, autoscaling: request.autoscaling },
     deps.restorer(spec, scenario),
@@ -333,44 +334,16 @@ async function runPass(
   };
 }
 
-/** A point whose capture this process did not observe may still have the content that was already checked. */
-function isResultCurrent(
-  cache: FeasibilityCache,
-  request: FeasibilityRequest,
-  fingerprint: string,
-  now: Tick,
-): boolean {
-  const { checkedAt, answer: last } = cache;
-  const isFresh = checkedAt !== undefined && between(checkedAt, now) < lifetimeOf(cache);
-  const isSame = hasSameRules(cache, request) && cache.fingerprint === fingerprint;
-  return isFresh && isSame && last.kind === 'rehearsed';
-}
-
-type Connection =
-  | ({ readonly kind: 'reached' } & DeployedRegion)
-  | { readonly kind: 'unreachable'; readonly message: string };
-
+/** @returns the recovery region, or why it cannot be reached */
 function connect(
   { scenario, spec, outage }: FeasibilityRequest,
-  { clusters }: FeasibilityCheckDeps,
-): Connection {
-  if (outage !== undefined) return { kind: 'unreachable', message: outage };
+  deps: FeasibilityCheckDeps,
+): DeployedRegion | string {
+  if (outage !== undefined) return outage;
   const { region } = spec.recovery;
-  const access = clusters.region(region, scenario);
-  return access.kind === 'available'
-    ? { ...access, kind: 'reached' }
-    : { kind: 'unreachable', message: `${region} cannot be reached: ${access.message}` };
+  const access = deps.clusters.region(region, scenario);
+  return access.kind === 'available' ? access : `${region} cannot be reached: ${access.message}`;
 }
 
 const skippedResult = (message: string, { clock }: FeasibilityCheckDeps) =>
   ({ answer: { kind: 'not-rehearsed', message }, checkedAt: clock.tick(), inProgress: undefined }) as const;
-
-function unknownResult(
-  cache: FeasibilityCache | undefined,
-  { point, generation }: FeasibilityRequest,
-  message: string,
-  deps: FeasibilityCheckDeps,
-): FeasibilityCache {
-  const known = cache ?? { graph: undefined, lacks: [] };
-  return { ...known, point, generation, fingerprint: undefined, ...skippedResult(message, deps) };
-}

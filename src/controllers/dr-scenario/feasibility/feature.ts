@@ -35,17 +35,12 @@ export function createFeasibilityJob(deps: FeasibilityCheckDeps & JobQueues) {
       canWait: ({ dryRunAt, outage, sourceOutage }) =>
         isRecentDryRun(dryRunAt, deps.clock.now()) && (outage ?? sourceOutage) === undefined,
     },
-    merged: withFingerprint,
+    // Only the reconcile right after a capture has the fingerprint. Carry it over to later requests for that point.
+    merged: (request, before) => ({
+      ...request,
+      fingerprint: request.fingerprint ?? (before?.point === request.point ? before.fingerprint : undefined),
+    }),
   });
-}
-
-/** Only the reconcile right after a capture has the fingerprint. Carry it over to later requests for that point. */
-function withFingerprint(
-  request: FeasibilityRequest,
-  before: FeasibilityRequest | undefined,
-): FeasibilityRequest {
-  const known = before?.point === request.point ? before.fingerprint : undefined;
-  return request.fingerprint === undefined ? { ...request, fingerprint: known } : request;
 }
 
 interface Checked {

@@ -1,13 +1,6 @@
 /** Compares what a recovery point needs from the platform, and adds to it, with what both regions run. */
 import { textAt } from '../../../api/fields.ts';
-import {
-  type KubeObject,
-  type ObjectRef,
-  objectKey,
-  parseRefKey,
-  refKey,
-  refOf,
-} from '../../../api/object.ts';
+import { type KubeObject, objectKey, parseRefKey, refKey, refOf } from '../../../api/object.ts';
 import type { PlatformStatus } from '../../../api/v1alpha1/dr-scenario-region.ts';
 import { OPERATOR_STATUS_TIMEOUT } from '../../../domain/data/operators/operator-managed.ts';
 import { mayUseCopiedSecrets } from '../../../domain/data/operators/secret-providers.ts';
@@ -57,7 +50,7 @@ import { CSI_DRIVER } from '../../../replication/volumes/kinds.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { grantOf } from '../../../system/kube/confined-cluster.ts';
 import { listOf, unlessForbidden } from '../../../system/kube/requests.ts';
-import { STORAGE_CLASSES } from '../../../system/kube/resource-types.ts';
+import { CRDS, STORAGE_CLASSES } from '../../../system/kube/resource-types.ts';
 import { inParallel } from '../../../system/runtime/parallel.ts';
 import { readIfAllowed } from '../../optional-read.ts';
 import {
@@ -135,8 +128,7 @@ export async function recheckPlatform(check: PlatformCheck): Promise<Lacking> {
   const platform = await readPlatform(recovery, check);
   const routes = await readRoutes(recovery, check);
   const controllers = await inParallel(needsOf(restored), 3, async (need) => {
-    const crd =
-      need.kind === 'resource' ? await readIfAllowed(crdOf(need.resource), recovery, signal) : undefined;
+    const crd = await readCrd(need, recovery, signal);
     const isMet =
       isServed(need, [], { platform, isRunning: isAvailable, crd }) &&
       (request.sourceOutage?.needsWorkload === false ||
@@ -191,19 +183,18 @@ export async function missingControllers(
       !restored.object(`${INGRESS_CLASS}/${need.className}`)
     )
       continue;
-    const crd =
-      need.kind === 'resource' ? await readIfAllowed(crdOf(need.resource), recovery, signal) : undefined;
+    const crd = await readCrd(need, recovery, signal);
     if (!isServed(need, providers, { platform, isRunning, crd }))
       missing.push({ ...controllerLink(inSource, providers), by: need.by, impact: need.impact });
   }
   return missing;
 }
 
-const crdOf = ({ resource, group }: Extract<Need, { kind: 'resource' }>['resource']): ObjectRef => ({
-  group: 'apiextensions.k8s.io',
-  kind: 'CustomResourceDefinition',
-  name: `${resource}.${group}`,
-});
+async function readCrd(need: Need, cluster: Cluster, signal: AbortSignal): Promise<KubeObject | undefined> {
+  if (need.kind !== 'resource') return undefined;
+  const name = `${need.resource.resource}.${need.resource.group}`;
+  return readIfAllowed({ group: CRDS.group, kind: CRDS.kind, name }, cluster, signal);
+}
 
 /** Any team can route any host name, so another team's route is no evidence. */
 async function missingRegistries(check: PlatformCheck): Promise<Missing> {

@@ -36,6 +36,7 @@ import { volumeRpos } from '../../../domain/executions/feasibility/volume-rpo.ts
 import type { PastCaptures } from '../../../domain/executions/protection/past-captures.ts';
 import { hostnamesOf } from '../../../domain/graph/dns/desired.ts';
 import type { Standing } from '../../region-order.ts';
+import { lastCapture } from '../capture/gather-schedule.ts';
 import type { Decision } from '../decide.ts';
 import { newestPointOf, type ScenarioInputs } from '../inputs.ts';
 import type { FeasibilityCache } from './check.ts';
@@ -236,12 +237,6 @@ function predict(
   return needsNewNodes && autoscaling !== undefined
     ? withNodeStart(predicted, parseDuration(autoscaling.nodeStartTime) ?? millis(0))
     : predicted;
-}
-
-/** Falls back to the one duration that an earlier process wrote to the status. */
-function lastCapture({ replication }: DRScenarioStatus): readonly Millis[] {
-  const duration = replication?.lastCaptureMillis;
-  return duration === undefined || replication?.wasFirstCopy === true ? [] : [millis(duration)];
 }
 
 /** The feasibility fields of the status. Findings are replaced; other unknown values keep their previous state. */

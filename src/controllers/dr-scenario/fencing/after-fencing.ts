@@ -151,13 +151,8 @@ export async function catchUpDns(
   for (const record of spec.dns.records) {
     const { hostname } = record;
     if (!published.some((name) => name.hostname === hostname && name.region === left?.region)) continue;
-    const request = {
-      scenario,
-      record,
-      side,
-      regionName: active.region,
-      region: deps.clusters.region(active.region, scenario),
-    } as const;
+    const region = deps.clusters.region(active.region, scenario);
+    const request = { scenario, record, side, regionName: active.region, region } as const;
     const result = await deps.announcer.announce(request, signal);
     isComplete &&= result.kind === 'announced';
     const fields = { scenario: keyText(scenario), hostname };
@@ -193,11 +188,7 @@ export async function fenceEarlierRegions(
 
 /** Pods may have run and ended behind a broken fence, so the region's volumes are no duplicates any more. @throws KubeError */
 export async function afterBrokenFence(
-  {
-    observations,
-    placement,
-    fenced,
-  }: Pick<FencingContext, 'observations'> & Pick<FencingRun, 'placement' | 'fenced'>,
+  { observations, placement, fenced }: FencingContext & Pick<FencingRun, 'placement' | 'fenced'>,
   signal: AbortSignal,
 ): Promise<Placement | undefined> {
   if (placement?.closedAt === undefined || placement.departure?.lossless !== true) return placement;

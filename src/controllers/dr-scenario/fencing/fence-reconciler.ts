@@ -12,7 +12,7 @@ import { type DeployerHost, inManagementCluster } from '../../../recovery/gitops
 import { resumeDeployers } from '../../../recovery/gitops/suspend.ts';
 import { after, type Key, keyText } from '../../../system/kube/controller/reconciler.ts';
 import { createSlots, type SlotRequest } from '../../../system/runtime/slots.ts';
-import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
+import { createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
 import { routineInterval, scaled } from '../requeue.ts';
 import type { ReachabilityPoller } from './reachability-poller.ts';
 import type { FencingDeps } from './read-fences.ts';
@@ -67,13 +67,6 @@ export async function resumeInManagementClusters(
   if (error === undefined) return { id };
   if (last?.id !== id) log.warn({ scenario: keyText(scenario), error }, 'cannot resume deployers; retrying');
   return { id, failedAt: clock.tick() };
-}
-
-export interface FenceReconciler extends BackgroundJobs<FencingRequest, FencingResult> {
-  /** Whether the last run processed this exact request, with the kubeconfigs that are available now. */
-  hasChecked(request: FencingRequest): boolean;
-  /** Whether this process has yet to read the scenario's fences. It becomes false after a few seconds in any case. */
-  isStarting(key: Key): boolean;
 }
 
 interface FenceReconcilerDeps
@@ -134,7 +127,7 @@ function intervalAfter(result: FencingResult | undefined, scenarios: number, mov
 const hasNeverMoved = (request: FencingRequest, result: FencingResult | undefined): boolean =>
   (request.placement ?? request.targetPlacement ?? result?.placement) === undefined;
 
-export function createFenceReconciler(jobDeps: FenceReconcilerDeps): FenceReconciler {
+export function createFenceReconciler(jobDeps: FenceReconcilerDeps) {
   const { clock, clusters, poller, follow, queue } = jobDeps;
   const index = createFenceIndex(clock);
   const direct: FencingDeps = {
@@ -165,12 +158,14 @@ export function createFenceReconciler(jobDeps: FenceReconcilerDeps): FenceReconc
   };
   const intervalOf = (result: FencingResult | undefined) => intervalAfter(result, lastRuns.size, moved.size);
   const firstAskedAt = new Map<string, Tick>();
+  /** Whether this process has yet to read the scenario's fences. It becomes false after a few seconds in any case. */
   const isStarting = (key: Key): boolean => {
     const since = firstAskedAt.getOrInsertComputed(keyText(key), () => clock.tick());
     return !lastRuns.has(keyText(key)) && between(since, clock.tick()) < START_TIMEOUT;
   };
   const accessOf = ({ scenario, regions }: FencingRequest) =>
     regions.map(({ region }) => clusters.region(region, scenario).kind).join();
+  /** Whether the last run processed this exact request, with the kubeconfigs that are available now. */
   const hasChecked = (request: FencingRequest): boolean => {
     const last = lastRuns.get(keyText(request.scenario));
     return last?.access === accessOf(request) && isDeepStrictEqual(last.request, request);
@@ -222,15 +217,13 @@ export function createFenceReconciler(jobDeps: FenceReconcilerDeps): FenceReconc
     next: (result) => after(millis(intervalOf(result) / 2)),
   });
   const cancel = (key: Key): void => {
-    lastRuns.delete(keyText(key));
-    moved.delete(keyText(key));
-    changed.delete(keyText(key));
-    follow(keyText(key), []);
-    firstAskedAt.delete(keyText(key));
-    poller.waitFor(keyText(key), undefined);
+    const name = keyText(key);
+    for (const known of [lastRuns, moved, changed, firstAskedAt]) known.delete(name);
+    follow(name, []);
+    poller.waitFor(name, undefined);
     jobs.cancel(key);
   };
-  const start: FenceReconciler['start'] = (key, request) => {
+  const start: typeof jobs.start = (key, request) => {
     // Discard the state of an earlier scenario with the same name.
     const known = lastRuns.get(keyText(key))?.request.scenario.uid;
     if (request !== undefined && known !== undefined && known !== request.scenario.uid) cancel(key);

@@ -1,10 +1,10 @@
 /** Polls a lost region until it is reachable again, once for all the scenarios (maybe hundreds) that must fence it. */
 import { type Clock, millis, seconds } from '../../../domain/base/time.ts';
 import type { Clusters } from '../../../system/kube/cluster.ts';
-import { after, done, type Reconcile } from '../../../system/kube/controller/reconciler.ts';
+import { after, done, type Key, type Next } from '../../../system/kube/controller/reconciler.ts';
 import type { WorkQueue } from '../../../system/kube/controller/work-queue.ts';
-import { KubeError } from '../../../system/kube/errors.ts';
-import { DeadlineExceededError, withinDeadline } from '../../../system/runtime/deadline.ts';
+import { outcomeOf } from '../../../system/request-outcome.ts';
+import { withinDeadline } from '../../../system/runtime/deadline.ts';
 
 /** A recovered region can serve traffic for this long before it is noticed. */
 const POLL_INTERVAL = millis(500);
@@ -19,32 +19,27 @@ export interface ReachabilityPollerDeps {
   readonly callers: Pick<WorkQueue, 'add'>;
 }
 
-/** Scenarios are identified by `namespace/name`. */
-export interface ReachabilityPoller {
-  /** @param region undefined stops waiting */
-  waitFor(scenario: string, region: string | undefined): void;
-  isWaiting(scenario: string): boolean;
-  /** Aborts when the region that the scenario waits for is reachable. Undefined if it waits for none. */
-  returnSignal(scenario: string): AbortSignal | undefined;
-  readonly reconcile: Reconcile;
-}
+export type ReachabilityPoller = ReturnType<typeof createReachabilityPoller>;
 
-export function createReachabilityPoller(deps: ReachabilityPollerDeps): ReachabilityPoller {
+/** Scenarios are identified by `namespace/name`. */
+export function createReachabilityPoller(deps: ReachabilityPollerDeps) {
   const awaited = new Map<string, string>();
   const returns = new Map<string, AbortController>();
   const waitingFor = (name: string) =>
     [...awaited.keys()].filter((scenario) => awaited.get(scenario) === name);
   return {
-    waitFor(scenario, region) {
+    /** @param region undefined stops waiting */
+    waitFor(scenario: string, region: string | undefined): void {
       awaited.delete(scenario);
       if (region === undefined) return;
       awaited.set(scenario, region);
       if (!returns.has(region)) returns.set(region, new AbortController());
       deps.queue.addAfter(region, POLL_INTERVAL);
     },
-    isWaiting: (scenario) => awaited.has(scenario),
-    returnSignal: (scenario) => returns.get(awaited.get(scenario) ?? '')?.signal,
-    async reconcile({ name }, signal) {
+    isWaiting: (scenario: string): boolean => awaited.has(scenario),
+    /** Aborts when the region that the scenario waits for is reachable. Undefined if it waits for none. */
+    returnSignal: (scenario: string) => returns.get(awaited.get(scenario) ?? '')?.signal,
+    async reconcile({ name }: Key, signal: AbortSignal): Promise<Next> {
       if (waitingFor(name).length === 0) return done;
       if (await isUnreachable(name, deps, signal)) return after(POLL_INTERVAL);
       returns.get(name)?.abort(new Error(`${name} is reachable again`));
@@ -65,14 +60,7 @@ async function isUnreachable(
 ): Promise<boolean> {
   const access = clusters.region(region);
   if (access.kind === 'unavailable') return true;
-  try {
-    await withinDeadline(clock, PROBE_TIMEOUT, signal, (bounded) =>
-      access.cluster.raw('/version', bounded, { attempts: 1 }),
-    );
-    return false;
-  } catch (error) {
-    if (error instanceof KubeError) return error.code === 'Unreachable';
-    if (error instanceof DeadlineExceededError) return true;
-    throw error;
-  }
+  const ping = (bounded: AbortSignal) => access.cluster.raw('/version', bounded, { attempts: 1 });
+  const outcome = await outcomeOf(withinDeadline(clock, PROBE_TIMEOUT, signal, ping), signal);
+  return outcome.kind !== 'done' && (outcome.from === 'deadline' || outcome.error.code === 'Unreachable');
 }

@@ -8,8 +8,9 @@ import { describeLacking } from '../../../domain/executions/protection/permissio
 import { FENCE_READ_TIMEOUT, type FenceTarget, readSpared } from '../../../recovery/fencing/fence.ts';
 import type { PermissionCheck } from '../../../recovery/fencing/rbac.ts';
 import type { Cluster, Principal } from '../../../system/kube/cluster.ts';
-import { KubeError } from '../../../system/kube/errors.ts';
-import { DeadlineExceededError, withinDeadline } from '../../../system/runtime/deadline.ts';
+import { unlessForbidden } from '../../../system/kube/requests.ts';
+import { outcomeOf } from '../../../system/request-outcome.ts';
+import { withinDeadline } from '../../../system/runtime/deadline.ts';
 import type { Slots } from '../../../system/runtime/slots.ts';
 import type { Deps } from '../../deps.ts';
 import type { ScenarioOwners } from '../../scenario-owners.ts';
@@ -70,28 +71,20 @@ export async function readFences(
     if (access.kind === 'unavailable') return [];
     const settings = { ...request.spec.replication, known: request.uncopiedData };
     const place = { cluster: access.cluster, scenario: request.scenario, settings };
-    try {
-      return await withinDeadline(deps.clock, FENCE_READ_TIMEOUT, signal, async (bounded) => {
-        const lacks = await deps.rights(access.cluster, bounded);
-        const denied =
-          forbidden ?? (lacks.includes('bothWays') ? describeLacking(region, ['bothWays']) : undefined);
-        const fence = await deps.readFence(place, bounded).catch((error: unknown) => {
-          if (denied === undefined || !(error instanceof KubeError) || error.code !== 'Forbidden')
-            throw error;
-          return undefined;
-        });
-        const { left, closedAt } = request.placement ?? {};
-        const isMissing =
-          left?.region === region && closedAt !== undefined && (fence ?? denied) === undefined;
-        const isUnbound = isMissing && (await readSpared(place, bounded)) !== undefined;
-        return [[region, { place, fence, denied, lacks, isUnbound }]];
-      });
-    } catch (error) {
-      signal.throwIfAborted();
-      // The RegionHealth reports why the region is unreachable.
-      if (error instanceof KubeError || error instanceof DeadlineExceededError) return [];
-      throw error;
-    }
+    const read = async (bounded: AbortSignal): Promise<ObservedFence> => {
+      const lacks = await deps.rights(access.cluster, bounded);
+      const denied =
+        forbidden ?? (lacks.includes('bothWays') ? describeLacking(region, ['bothWays']) : undefined);
+      const reading = deps.readFence(place, bounded);
+      const fence = await (denied === undefined ? reading : unlessForbidden(reading, undefined));
+      const { left, closedAt } = request.placement ?? {};
+      const isMissing = left?.region === region && closedAt !== undefined && (fence ?? denied) === undefined;
+      const isUnbound = isMissing && (await readSpared(place, bounded)) !== undefined;
+      return { place, fence, denied, lacks, isUnbound };
+    };
+    const outcome = await outcomeOf(withinDeadline(deps.clock, FENCE_READ_TIMEOUT, signal, read), signal);
+    // The RegionHealth reports why the region is unreachable.
+    return outcome.kind === 'done' ? [[region, outcome.value]] : [];
   };
   return new Map((await Promise.all(request.regions.filter(shouldRead).map(readRegion))).flat());
 }

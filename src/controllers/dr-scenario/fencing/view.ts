@@ -91,18 +91,13 @@ export function fencingView(
     ...(fence === undefined ? [] : [fencedCondition(fence)]),
   ];
   const hasReversed = effectiveSpec(status)?.source.region !== effectiveSpec(before)?.source.region;
-  if (!hasReversed)
-    return {
-      inputs: { ...inputs, doubt, parsed: { ...inputs.parsed, status } },
-      hasReversed,
-      fence,
-      conditions,
-    };
+  const view = { hasReversed, fence, conditions };
+  if (!hasReversed) return { ...view, inputs: { ...inputs, doubt, parsed: { ...inputs.parsed, status } } };
   // The existing points were verified against a region that is no longer the source.
   const points = { ...inputs.points, offered: inputs.points.offered.map(asHistory) };
   const remaining = status.conditions?.filter(({ type }) => !DIRECTIONAL_CONDITIONS.includes(type));
   const parsed = { ...inputs.parsed, status: { ...status, recoveryPoint: undefined, conditions: remaining } };
-  return { inputs: { ...inputs, doubt, parsed, points }, hasReversed, fence, conditions };
+  return { ...view, inputs: { ...inputs, doubt, parsed, points } };
 }
 
 /**

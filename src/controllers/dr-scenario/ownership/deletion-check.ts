@@ -18,17 +18,8 @@ import { sharedRead } from '../../../system/kube/shared-read.ts';
 import { createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
 import type { Deps } from '../../deps.ts';
 import { answerWithin } from '../../optional-read.ts';
-import type { FeatureJob } from '../feature.ts';
 import { identityOf, newestPointOf, type ScenarioInputs } from '../inputs.ts';
 import { routineInterval } from '../requeue.ts';
-
-interface DeletionChecks extends FeatureJob {
-  /**
-   * @param stored a deletion that only the store knows. It counts until the region answers.
-   * @returns the deletion, as last observed
-   */
-  check(key: Key, inputs: ScenarioInputs, stored?: OwnershipStatus): NotOwner | undefined;
-}
 
 interface Request {
   readonly scenario: ScenarioIdentity;
@@ -51,7 +42,7 @@ interface Result {
 const INTERVAL = seconds(20);
 const TIMEOUT = seconds(10);
 
-export function createDeletionChecks(deps: JobQueues & Deps<'clusters' | 'clock'>): DeletionChecks {
+export function createDeletionChecks(deps: JobQueues & Deps<'clusters' | 'clock'>) {
   const { clusters, clock } = deps;
   const listed = sharedRead(clock, TIMEOUT, async (cluster, signal) => {
     const { items } = await cluster.list(NAMESPACES, {}, signal);
@@ -87,8 +78,13 @@ export function createDeletionChecks(deps: JobQueues & Deps<'clusters' | 'clock'
     next: (_, scenarios) => after(routineInterval(scenarios, INTERVAL)),
   });
   return {
-    ...jobs,
-    check: (key, inputs, stored) => {
+    cancel: (key: Key) => jobs.cancel(key),
+    reconcile: jobs.reconcile,
+    /**
+     * @param stored a deletion that only the store knows. It counts until the region answers.
+     * @returns the deletion, as last observed
+     */
+    check: (key: Key, inputs: ScenarioInputs, stored?: OwnershipStatus): NotOwner | undefined => {
       const request = requestOf(inputs);
       if (request === undefined) {
         jobs.cancel(key);

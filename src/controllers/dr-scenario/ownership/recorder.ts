@@ -44,16 +44,10 @@ const RETRY_INTERVAL = seconds(15);
 const REFRESH_INTERVAL = minutes(10);
 
 export function ownerRecordRequestOf(inputs: ScenarioInputs): Request | undefined {
-  const { acceptedSpec, ownership } = inputs.parsed.status;
-  return acceptedSpec === undefined || inputs.points.offered.length === 0
-    ? undefined
-    : {
-        scenario: identityOf(inputs),
-        store: acceptedSpec.replication.store,
-        state: ownership,
-        object: inputs.object,
-        status: inputs.parsed.status,
-      };
+  const { status } = inputs.parsed;
+  if (status.acceptedSpec === undefined || inputs.points.offered.length === 0) return undefined;
+  const { store } = status.acceptedSpec.replication;
+  return { scenario: identityOf(inputs), store, state: status.ownership, object: inputs.object, status };
 }
 
 /** @returns undefined if the deleted scenario has left no point of this installation. @throws KubeError */

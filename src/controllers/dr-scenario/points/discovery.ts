@@ -82,22 +82,20 @@ const searchKey = ({ spec, newer, isSourceFailed, deleted }: DiscoveryRequest): 
 
 export function createDiscovery(deps: DiscoveryDeps): BackgroundJobs<DiscoveryRequest, Discovered> {
   const jobs = createBackgroundJobs<DiscoveryRequest, Discovered>(deps, {
-    cache: { clock: deps.clock, inputKey: searchKey, refreshAfter: ({ delay }) => delay },
+    // The points of an earlier search may have been deleted since.
+    cache: {
+      clock: deps.clock,
+      inputKey: searchKey,
+      refreshAfter: ({ delay }) => delay,
+      hidesOutdated: true,
+    },
     staggered: { clock: deps.clock, canWait: ({ isSourceFailed }) => isSourceFailed === false },
     isNews: (before, result) => result?.points.length !== 0 || result.problem !== before?.problem,
     work: (request, before, signal) => searchStore(request, before, deps, signal),
   });
   return {
     ...jobs,
-    start: (key, request) => {
-      if (request === undefined) {
-        jobs.cancel(key);
-        return undefined;
-      }
-      // The points of an earlier search may have been deleted since.
-      const result = jobs.start(key, request);
-      return result?.place === searchKey(request) ? result : undefined;
-    },
+    start: (key, request) => (request === undefined ? void jobs.cancel(key) : jobs.start(key, request)),
   };
 }
 

@@ -14,6 +14,7 @@ import {
 import { wasVerified } from '../../../domain/data/points/point-data.ts';
 import { newestFirst } from '../../../domain/data/points/point-order.ts';
 import { type KnownLocks, type LockRequest, lockPoints } from '../../../replication/points/object-lock.ts';
+import { orError } from '../../../system/runtime/deadline.ts';
 import { StoreError } from '../../../system/store/store.ts';
 import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
 import type { Deps } from '../../deps.ts';
@@ -68,15 +69,10 @@ function objectLockRequestOf(
   const points = newestFirst(
     inputs.points.offered.filter((point) => wasVerified(point) && point.store === undefined),
   );
-  return spec === undefined || settings === undefined || points.length === 0
-    ? undefined
-    : {
-        scenario: identityOf(inputs),
-        spec,
-        settings,
-        points: points.map(({ name }) => name),
-        capturedAt: fromRfc3339(points[0]?.capturedAt ?? ''),
-      };
+  const [newest] = points;
+  if (spec === undefined || settings === undefined || newest === undefined) return undefined;
+  const capturedAt = fromRfc3339(newest.capturedAt);
+  return { scenario: identityOf(inputs), spec, settings, points: points.map(({ name }) => name), capturedAt };
 }
 
 function createObjectLocks(deps: ObjectLockDeps): BackgroundJobs<ObjectLockRequest, ObjectLockResult> {
@@ -99,19 +95,16 @@ async function lock(
   const { scenario, spec, settings, points } = request;
   const { versions } = store(spec, scenario);
   if (versions === undefined) return undefined;
-  try {
-    const until = await lockPoints(versions, request, known, clock.now(), signal);
-    const message = `recovery point ${points[0]}, the earlier points and their volume data are locked in ${settings.mode} mode until at least ${toRfc3339(until)}`;
-    const refreshAfter = millis(Math.min(MAX_INTERVAL, (parseDuration(settings.period) ?? 0) / 8));
-    return { condition: condition('Immutable', 'True', 'PointsLocked', message), known, refreshAfter };
-  } catch (error) {
-    signal.throwIfAborted();
-    if (!(error instanceof StoreError)) throw error;
-    const message = `recovery point ${points[0]} is not locked: ${error.message}. The bucket needs Object Lock enabled, and the operator needs s3:ListBucketVersions, s3:GetObjectRetention and s3:PutObjectRetention`;
+  const until = await orError(lockPoints(versions, request, known, clock.now(), signal), StoreError, signal);
+  if (until instanceof StoreError) {
+    const message = `recovery point ${points[0]} is not locked: ${until.message}. The bucket needs Object Lock enabled, and the operator needs s3:ListBucketVersions, s3:GetObjectRetention and s3:PutObjectRetention`;
     return {
       condition: condition('Immutable', 'False', 'LockFailed', message),
       known,
       refreshAfter: RETRY_INTERVAL,
     };
   }
+  const message = `recovery point ${points[0]}, the earlier points and their volume data are locked in ${settings.mode} mode until at least ${toRfc3339(until)}`;
+  const refreshAfter = millis(Math.min(MAX_INTERVAL, (parseDuration(settings.period) ?? 0) / 8));
+  return { condition: condition('Immutable', 'True', 'PointsLocked', message), known, refreshAfter };
 }

@@ -3,7 +3,7 @@
  * whether the point is in use, because an execution may have started during the capture. A failed removal does not
  * affect the new point.
  */
-import { isPresent, type KubeObject } from '../../../api/object.ts';
+import { isPresent } from '../../../api/object.ts';
 import { POINTS_GONE_ANNOTATION } from '../../../api/ownership.ts';
 import { type DRScenarioSpec, drScenarioKind, drScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { PointStatus } from '../../../api/v1alpha1/dr-scenario-points.ts';
@@ -65,10 +65,9 @@ export async function storedAfterPrune(
       use: (useSignal: AbortSignal) => pointUse(input, objective, useSignal),
     };
     const { kept, missing, problems = [] } = await engine.prune(scenario, request, signal);
-    const problem = [
-      ...(missing === undefined ? [] : [missing.message]),
-      ...(problems.length === 0 ? [] : [notRemoved(problems)]),
-    ].join('; ');
+    const problem = [missing?.message, problems.length > 0 && notRemoved(problems)]
+      .filter(Boolean)
+      .join('; ');
     const lost = [...(missing?.points ?? []), ...lostBefore];
     return { points: kept, store, missing: lost, ...(problem === '' ? {} : { problem }) };
   } catch (error) {
@@ -87,7 +86,9 @@ function listedPoints({ inputs, spec }: PruneInput, guarded: readonly string[]) 
   const { offered: recoveryPoints, missing: missingPoints } = inputs.points;
   const placed = pointStoreUpdater(inputs.parsed.status.acceptedSpec, spec);
   const isInThisStore = (point: Pick<PointStatus, 'store'>) => placed(point).store === undefined;
-  const gone = new Set([...pointsGone(inputs.object)].filter((name) => !guarded.includes(name)));
+  // An administrator can declare missing points gone, but not available ones.
+  const declared = (inputs.object.metadata.annotations?.[POINTS_GONE_ANNOTATION] ?? '').split(/[\s,]+/);
+  const gone = new Set(declared.filter((name) => !guarded.includes(name)));
   const awaited = missingPoints.filter(isInThisStore);
   const elsewhere = missingPoints.filter((point) => !isInThisStore(point) && !gone.has(point.name));
   return {
@@ -97,12 +98,6 @@ function listedPoints({ inputs, spec }: PruneInput, guarded: readonly string[]) 
     lostBefore: elsewhere.map(({ name }) => name),
     verified: recoveryPoints.filter(wasVerified).map(({ name }) => name),
   };
-}
-
-/** Points that an administrator declared gone by annotation. Only applies to missing points, not available ones. */
-function pointsGone({ metadata }: KubeObject): ReadonlySet<string> {
-  const text = metadata.annotations?.[POINTS_GONE_ANNOTATION] ?? '';
-  return new Set(text.split(/[\s,]+/));
 }
 
 const notRemoved = (problems: readonly string[]): string =>
@@ -135,13 +130,7 @@ async function pointUse(
   for (const point of indispensablePoints(kept, status.recoveryPoints ?? points.offered))
     holds.set(point, 'the last good data');
   const departure = departurePoint(status);
-  return {
-    ...use,
-    proven: newestDrTestResult(executions, uid, status.proven)?.recoveryPoint,
-    inUse: new Map([
-      ...use.inUse,
-      ...(departure === undefined ? [] : [[departure, 'a future failback'] as const]),
-    ]),
-    holds,
-  };
+  const inUse = new Map(use.inUse);
+  if (departure !== undefined) inUse.set(departure, 'a future failback');
+  return { ...use, proven: newestDrTestResult(executions, uid, status.proven)?.recoveryPoint, inUse, holds };
 }

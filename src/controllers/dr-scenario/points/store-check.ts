@@ -50,7 +50,6 @@ export const storeCheckFeature: Feature<typeof createStoreChecks, StoreCheck> = 
   start: (job, { key, inputs, decision: { effectiveSpec: spec } }) =>
     job.start(key, spec === undefined || spec.suspend ? undefined : { scenario: identityOf(inputs), spec }),
   status: (check, { inputs, decision }) => ({
-    conditions: [],
     problems: decision.effectiveSpec?.suspend ? [] : [storeProblem(check, inputs.parsed.status)],
   }),
 };

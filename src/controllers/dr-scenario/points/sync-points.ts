@@ -11,6 +11,7 @@ import {
 } from '../../../domain/data/points/source-losses.ts';
 import { massDeletionMarker } from '../../../domain/objects/point-format/stored-text.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
+import { orError } from '../../../system/runtime/deadline.ts';
 import { type PublishDeps, publishPoints } from '../../recovery-point/publish-points.ts';
 import { resourceOf } from '../../resources.ts';
 import type { Findings, StatusFacts } from '../feature.ts';
@@ -71,15 +72,16 @@ async function syncMassDeletionMarker(
 ): Promise<DRScenarioStatus['vanished']> {
   const { namespace = '' } = object.metadata;
   const setKeep = async (name: string, keep: string | null): Promise<boolean> => {
-    try {
-      const patch = { spec: { keep } };
-      await objective.mergePatch(resourceOf(recoveryPointKind), { namespace, name }, patch, signal);
-      return true;
-    } catch (error) {
-      if (!(error instanceof KubeError) || signal.aborted) throw error;
-      log.warn({ point: `${namespace}/${name}`, error: error.message }, 'cannot write a RecoveryPoint');
-      return false;
-    }
+    const patched = objective.mergePatch(
+      resourceOf(recoveryPointKind),
+      { namespace, name },
+      { spec: { keep } },
+      signal,
+    );
+    const result = await orError(patched, KubeError, signal);
+    if (!(result instanceof KubeError)) return true;
+    log.warn({ point: `${namespace}/${name}`, error: result.message }, 'cannot write a RecoveryPoint');
+    return false;
   };
   const { vanished: before } = parsed.status;
   const kept = keptPoints({ vanished });

@@ -13,7 +13,7 @@ import type { CapturePreview } from '../../../replication/engine.ts';
 import { done } from '../../../system/kube/controller/reconciler.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
 import { decide } from '../decide.ts';
-import { createPreviews, previewRequestOf, previewResultFor } from './preview.ts';
+import { createPreviews, previewRequestOf } from './preview.ts';
 
 const key = { namespace: 'dr', name: 'shop' };
 const { signal } = new AbortController();
@@ -58,7 +58,7 @@ function suspended(resources: object, survey: () => Promise<CapturePreview>) {
     look: async () => {
       previews.start(key, request());
       expect(await previews.reconcile(key, signal)).toEqual(done);
-      return previewResultFor(request(), previews.start(key, request()));
+      return previews.start(key, request());
     },
   };
 }

@@ -33,10 +33,7 @@ export interface SourceView {
   readonly warnings: readonly string[];
 }
 
-export interface Preview {
-  readonly generation: number;
-  readonly result: SourceView | CaptureFailure;
-}
+export type Preview = SourceView | CaptureFailure;
 
 type PreviewDeps = JobQueues & Deps<'clusters' | 'points' | 'store' | 'clock'>;
 
@@ -58,7 +55,7 @@ export function previewRequestOf(
 /** The new view of the source from a capture or a preview, if there is one. */
 export function sourceViewOf(
   capture: CaptureOutcome | undefined,
-  preview: Preview['result'] | undefined,
+  preview: Preview | undefined,
 ): SourceView | undefined {
   if (preview?.kind === 'seen') return preview;
   if (capture?.kind !== 'succeeded') return undefined;
@@ -68,26 +65,16 @@ export function sourceViewOf(
   return { kind: 'seen', record: recordOf(manifest), volumes, warnings: all };
 }
 
-/** The preview result, if it matches the request's generation. */
-export const previewResultFor = (
-  request: PreviewRequest | undefined,
-  latest: Preview | undefined,
-): Preview['result'] | undefined =>
-  request !== undefined && request.generation === latest?.generation ? latest.result : undefined;
-
 export function createPreviews(deps: PreviewDeps): BackgroundJobs<PreviewRequest, Preview> {
   return createBackgroundJobs<PreviewRequest, Preview>(deps, {
     cache: {
       clock: deps.clock,
       inputKey: ({ generation }) => String(generation),
-      refreshAfter: ({ result }) => (result.kind === 'seen' ? REFRESH_INTERVAL : RETRY_DELAY),
+      refreshAfter: ({ kind }) => (kind === 'seen' ? REFRESH_INTERVAL : RETRY_DELAY),
+      hidesOutdated: true,
     },
-    work: async (request, _last, signal) => {
-      const result = await previewSource(request, deps, signal).catch((error: unknown) =>
-        toCaptureFailure(error, request.spec),
-      );
-      return { generation: request.generation, result };
-    },
+    work: (request, _last, signal) =>
+      previewSource(request, deps, signal).catch((error: unknown) => toCaptureFailure(error, request.spec)),
   });
 }
 
@@ -96,8 +83,9 @@ async function previewSource(
   { inputs, spec }: PreviewRequest,
   { clusters, points, clock, store }: PreviewDeps,
   signal: AbortSignal,
-): Promise<Preview['result']> {
-  const access = clusters.region(spec.source.region, identityOf(inputs));
+): Promise<Preview> {
+  const scenario = identityOf(inputs);
+  const access = clusters.region(spec.source.region, scenario);
   if (access.kind === 'unavailable')
     return { kind: 'failed', reason: 'SourceUnavailable', message: access.message };
   const source = access.cluster;
@@ -106,10 +94,10 @@ async function previewSource(
     return { kind: 'seen', record: namespaceGraph(names, inputs, spec, clock), volumes: [], warnings: [] };
   }
   // The mover needs it. If there is none, the preview of each PVC says so.
-  await store(spec, identityOf(inputs)).ensureKey?.(signal);
-  const recovery = clusters.region(spec.recovery.region, identityOf(inputs));
+  await store(spec, scenario).ensureKey?.(signal);
+  const recovery = clusters.region(spec.recovery.region, scenario);
   const regions = { source, recovery: recovery.kind === 'available' ? recovery.cluster : undefined };
-  const result = await points(spec, identityOf(inputs)).preview(identityOf(inputs), spec, regions, signal);
+  const result = await points(spec, scenario).preview(scenario, spec, regions, signal);
   if (result.kind !== 'seen') return refusedCapture(result);
   const { volumes = [], uncopiedData, warnings = [], orderWarnings = [] } = result.draft;
   const all = [...warnings, ...orderWarnings];

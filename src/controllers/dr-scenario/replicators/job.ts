@@ -28,7 +28,7 @@ import { describeError } from '../../../system/runtime/log.ts';
 import { createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
 import type { Deps } from '../../deps.ts';
 import type { Decision } from '../decide.ts';
-import { explainFailure, type Feature, type FeatureJob } from '../feature.ts';
+import { explainFailure, type Feature } from '../feature.ts';
 import { isMoving } from '../fencing/request.ts';
 import { identityOf, type ScenarioInputs } from '../inputs.ts';
 
@@ -92,11 +92,6 @@ function overwritableOf(
   return verdict === 'Failed' || verdict === 'Unreachable' || doubt !== undefined ? 'Unused' : 'Fenced';
 }
 
-export interface ReplicatorJobs extends FeatureJob {
-  /** Runs these replicators of the scenario and stops its others. @returns what each has last observed */
-  start(key: Key, requests: readonly ReplicatorRequest[]): readonly ReplicatorStatus[];
-}
-
 interface Run {
   readonly request: ReplicatorRequest;
   readonly replicator: Replicator;
@@ -128,7 +123,7 @@ export const replicatorFeature: Feature<typeof createReplicatorJobs, readonly Re
   },
 };
 
-function createReplicatorJobs(deps: JobDeps & JobQueues): ReplicatorJobs {
+function createReplicatorJobs(deps: JobDeps & JobQueues) {
   const { clock } = deps;
   const remaining = ({ endedAt, again }: Run): Millis => millis(again - between(endedAt, clock.tick()));
   const queues: JobQueues = {
@@ -145,7 +140,8 @@ function createReplicatorJobs(deps: JobDeps & JobQueues): ReplicatorJobs {
     next: (result) => after(millis(Math.max(1, result === undefined ? DEFAULT_INTERVAL : remaining(result)))),
   });
   const running = new Map<string, readonly string[]>();
-  const start: ReplicatorJobs['start'] = (key, requests) => {
+  /** Runs these replicators of the scenario and stops its others. @returns what each has last observed */
+  const start = (key: Key, requests: readonly ReplicatorRequest[]): readonly ReplicatorStatus[] => {
     const keyOf = (name: string): Key => ({ ...key, name: `${key.name}${SEPARATOR}${name}` });
     const names = requests.map(({ name }) => name);
     for (const name of running.get(keyText(key)) ?? []) if (!names.includes(name)) jobs.cancel(keyOf(name));
@@ -153,7 +149,7 @@ function createReplicatorJobs(deps: JobDeps & JobQueues): ReplicatorJobs {
     else running.set(keyText(key), names);
     return requests.flatMap((request) => jobs.start(keyOf(request.name), request)?.status ?? []);
   };
-  return { start, cancel: (key) => void start(key, []), reconcile: jobs.reconcile };
+  return { start, cancel: (key: Key) => void start(key, []), reconcile: jobs.reconcile };
 }
 
 const summaryOf = (result: Run | undefined): string =>
@@ -174,11 +170,7 @@ async function run(
   const settings = replicatorsOf(spec).find((each) => each.name === name);
   const replicator = before?.replicator ?? openReplicator(request, deps);
   if (settings === undefined || replicator === undefined) return undefined;
-  const {
-    safeAsOf,
-    again = DEFAULT_INTERVAL,
-    ...observed
-  } = await withinDeadline(clock, CALL_DEADLINE, signal, (bounded) =>
+  const result = await withinDeadline(clock, CALL_DEADLINE, signal, (bounded) =>
     replicator.replicate(overwritable, bounded),
   ).catch((error: unknown): Observed => {
     signal.throwIfAborted();
@@ -188,6 +180,7 @@ async function run(
       deps.log.warn({ replicator: name, error: describeError(error) }, 'a replicator failed');
     return stalled(message);
   });
+  const { safeAsOf, again = DEFAULT_INTERVAL, ...observed } = result;
   const status = nextReplicatorStatus(before?.status, {
     name,
     method: replicatorMethodOf(settings),

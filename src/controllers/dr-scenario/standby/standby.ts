@@ -103,22 +103,19 @@ export function standbyRequestOf(
   if (standby !== undefined && (!wants || standby.region !== effectiveSpec.recovery.region))
     return { kind: 'end', ...wanted(standby.region) };
   const { recoveryPoint } = status;
-  const capturedPoint = captured?.kind === 'succeeded' ? captured.point.manifest.name : undefined;
-  const point = capturedPoint ?? recoveryPoint?.name;
+  const success = captured?.kind === 'succeeded' ? captured : undefined;
+  const point = success?.point.manifest.name ?? recoveryPoint?.name;
   if (!wants || point === undefined) return undefined;
-  const asOf = recoveryPoint === undefined ? undefined : currentAsOf(recoveryPoint);
+  const asOf = recoveryPoint && currentAsOf(recoveryPoint);
   const spec =
-    capturedPoint === undefined
+    success === undefined
       ? specToRead(recoveryPoint ?? {}, status.acceptedSpec, effectiveSpec)
       : effectiveSpec;
   // A mass deletion in the source may be a mistake, so keep the standby's copies.
-  const isPruning = isGranted && lossesIn(judgementOf(captured)).length === 0;
+  const isPruning = isGranted && lossesIn(success?.vanished).length === 0;
   const common = { spec, generation: acceptedGeneration ?? 0, point, asOf, isPruning };
   return { kind: 'keep', ...wanted(effectiveSpec.recovery.region), ...common };
 }
-
-const judgementOf = (captured: CaptureOutcome | undefined) =>
-  captured?.kind === 'succeeded' ? captured.vanished : undefined;
 
 /** Requires the native engine. Velero never updates existing objects, so it could not activate a standby. */
 export const isStandbyWanted = ({ replication }: DRScenarioSpec): boolean =>

@@ -28,7 +28,6 @@ import {
   pruneProblem,
   startMaintenance,
 } from './maintenance.ts';
-import { setAsideStatus } from './set-aside.ts';
 import { volumeStatuses } from './volume-status.ts';
 
 export const volumeMaintenanceFeature: Feature<typeof createMaintenance, MaintenanceResult> = {
@@ -77,6 +76,7 @@ function volumesPart(
   );
   const elsewhere = spec && explainDataElsewhere(points, spec.recovery.region);
   const isInSource = spec !== undefined && !isFailedOver(decision, spec);
+  const setAside = maintenance?.setAside?.volumes ?? before.setAside;
   const hasKey = keyStateOf(inputs, capture).problem === undefined;
   const isPruned = isInSource && !spec.suspend && isBucket(spec.replication.store);
   return {
@@ -84,7 +84,7 @@ function volumesPart(
       noStandby,
       volumes,
       uncopiedData: uncopied?.length ? uncopied.slice(0, MAX_VOLUME_STATUSES) : undefined,
-      setAside: setAsideStatus(maintenance?.setAside, before.setAside),
+      setAside: setAside?.length ? [...setAside] : undefined,
       data: dataOf(claims),
     },
     conditions: [

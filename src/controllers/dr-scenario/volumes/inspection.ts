@@ -161,13 +161,9 @@ async function copiesIn(
   signal: AbortSignal,
 ): Promise<readonly Copy[] | undefined> {
   const { manifest } = (await publishedPoint(store, point, signal)) ?? {};
-  return (
-    manifest &&
-    (manifest.volumes ?? []).flatMap((volume) =>
-      volume.restic === undefined
-        ? []
-        : [{ claim: volume.claim, ...volume.restic, trackedAt: volume.restic.blocks?.trackedAt }],
-    )
+  if (manifest === undefined) return undefined;
+  return (manifest.volumes ?? []).flatMap(({ claim, restic }) =>
+    restic ? { claim, ...restic, trackedAt: restic.blocks?.trackedAt } : [],
   );
 }
 

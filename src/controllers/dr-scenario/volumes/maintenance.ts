@@ -37,6 +37,7 @@ import { StoreError } from '../../../system/store/store.ts';
 import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
 import { asFailedBack, departureToRevert } from '../../departure-point.ts';
 import type { Deps } from '../../deps.ts';
+import type { ExecutionView } from '../../executions.ts';
 import type { Now } from '../capture/gather-schedule.ts';
 import type { Decision } from '../decide.ts';
 import { isAwaitingFence } from '../fencing/view.ts';
@@ -193,13 +194,10 @@ function maintenanceRequestOf(
     setAside,
     hasMoved: placement !== undefined,
     movedAt: lastMoveAt(inputs),
-    rolledBackAt: lastRollbackAt(inputs),
+    rolledBackAt: latest(inputs, ({ status }) => (wasRolledBack(status) ? status.finishedAt : undefined)),
     lastExecution,
-    requestedAt: Math.max(
-      0,
-      ...inputs.executions.map(
-        ({ spec, status }) => (spec.kind === 'Capture' && fromRfc3339(status.startedAt ?? '')) || 0,
-      ),
+    requestedAt: latest(inputs, ({ spec, status }) =>
+      spec.kind === 'Capture' ? status.startedAt : undefined,
     ),
     departurePoint: inputs.parsed.status.placement?.departure?.recoveryPoint,
     departure: departureToRevert(inputs.parsed.status),
@@ -398,9 +396,6 @@ export function lastMoveAt({ parsed, executions }: Pick<ScenarioInputs, 'parsed'
   return instant(Math.max(...all.map((move) => fromRfc3339(move?.startedAt ?? '') ?? 0)));
 }
 
-function lastRollbackAt({ executions }: Pick<ScenarioInputs, 'executions'>): Instant {
-  const ends = executions.map(
-    ({ status }) => (wasRolledBack(status) && fromRfc3339(status.finishedAt ?? '')) || 0,
-  );
-  return instant(Math.max(0, ...ends));
-}
+/** @returns the latest of the times that `timeOf` selects, or 0 without one */
+const latest = ({ executions }: ScenarioInputs, timeOf: (execution: ExecutionView) => string | undefined) =>
+  instant(Math.max(0, ...executions.map((execution) => fromRfc3339(timeOf(execution)) ?? 0)));

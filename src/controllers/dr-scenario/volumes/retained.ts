@@ -37,12 +37,10 @@ export const retainedVolumesFeature: Feature<typeof createSweeps, Result> = {
       spec === undefined || isBusy ? undefined : { scenario: identityOf(inputs), spec, status },
     );
   },
-  status: (result) => ({
-    conditions: [],
-    ...(result && {
-      fields: { retainedVolumes: result.volumes.length === 0 ? undefined : [...result.volumes] },
-    }),
-  }),
+  status: (result) =>
+    result
+      ? { fields: { retainedVolumes: result.volumes.length === 0 ? undefined : [...result.volumes] } }
+      : {},
 };
 
 function createSweeps(deps: JobQueues & Deps<'clock' | 'clusters'>): BackgroundJobs<Request, Result> {

@@ -90,11 +90,3 @@ export async function tendRegions(
     at: deps.clock.tick(),
   };
 }
-
-export function setAsideStatus(
-  result: SetAsideResult | undefined,
-  before: SetAsideVolume[] | undefined,
-): SetAsideVolume[] | undefined {
-  if (result === undefined) return before;
-  return result.volumes.length === 0 ? undefined : [...result.volumes];
-}

@@ -29,6 +29,19 @@ import { regionFacts } from '../../dr-execution/gather.ts';
 import type { RestoreContext } from '../../dr-execution/steps/in-region.ts';
 import { controllerProblems } from '../../dr-execution/steps/move-controllers.ts';
 
+/** It stops an execution with its own message, or makes it wait. It runs once all rows of the table before it have passed. */
+export type Guard = (context: RestoreContext, signal: AbortSignal) => Promise<Observation | undefined>;
+type SourceGuard = (source: Cluster, ...rest: Parameters<Guard>) => ReturnType<Guard>;
+
+export const inSource =
+  (guard: SourceGuard): Guard =>
+  async (context, signal) => {
+    const access = context.deps.clusters.region(context.world.plan.sourceRegion);
+    return access.kind === 'available'
+      ? guard(access.cluster, context, signal)
+      : { kind: 'blocked', message: access.message };
+  };
+
 /** @throws KubeError */
 export const autoscalingOf = async ({ world, deps }: RestoreContext, signal: AbortSignal) =>
   (await regionFacts(world.plan.recoveryRegion, deps.cachedObjective, signal)).autoscaling;
@@ -42,37 +55,28 @@ export const cannotTakeOver = ({ name }: Cluster, problems: readonly string[]): 
       };
 
 /** @throws StoreError */
-export async function checkStore(
-  { world, identity, deps }: RestoreContext,
-  signal: AbortSignal,
-): Promise<undefined> {
+export const checkStore: Guard = async ({ world, identity, deps }, signal) => {
   await checkStoreWritable(deps.store(inStoreOf(world.acceptedSpec, world.plan.store)), identity, signal);
   return undefined;
-}
+};
 
 export const moveChecksHint = (region: string): string =>
   `Checks with beforeDNS need the chart value recovery.moveChecks=true in ${region}`;
 
 /** A Job needs no additional permission. @throws KubeError */
-export async function checkMoveChecks(
-  { world, target }: RestoreContext,
-  signal: AbortSignal,
-): Promise<Observation | undefined> {
+export const checkMoveChecks: Guard = async ({ world, target }, signal) => {
   if (world.plan.checks?.some(({ job }) => job === undefined) !== true) return undefined;
   // Only recovery.moveChecks grants this verb, so it also shows that no policy restricts checks to DR tests.
   const exec = { group: '', resource: 'pods', subresource: 'exec' };
   if (await isAllowed(target, 'update', exec, signal)) return undefined;
   return { kind: 'failed', message: moveChecksHint(target.name) };
-}
+};
 
 /** The rollback of an interrupted restore gets this long to end. */
 const ROLLBACK_TIME = seconds(30);
 
 /** Half-swapped PVCs would be captured, or swapped back later, so this check cannot be skipped. @throws KubeError */
-export async function checkNoSwap(
-  { world: { plan, acceptedSpec }, identity, deps, age }: RestoreContext,
-  signal: AbortSignal,
-): Promise<Observation | undefined> {
+export const checkNoSwap: Guard = async ({ world: { plan, acceptedSpec }, identity, deps, age }, signal) => {
   const active = { region: plan.recoveryRegion, namespaces: acceptedSpec.resources.namespaces };
   for (const { region, namespaces } of plan.move ? [plan.move.from, plan.move.to] : [active]) {
     const access = deps.clusters.region(region);
@@ -82,12 +86,9 @@ export async function checkNoSwap(
     if (message !== undefined) return { kind: age < ROLLBACK_TIME ? 'blocked' : 'failed', message };
   }
   return undefined;
-}
+};
 
-export const checkPvcClasses = async (
-  { world, point, target }: RestoreContext,
-  signal: AbortSignal,
-): Promise<Observation | undefined> =>
+export const checkPvcClasses: Guard = async ({ world, point, target }, signal) =>
   world.plan.move?.fenced === true
     ? cannotTakeOver(target, await unprovisionablePvcs(point, target, signal))
     : undefined;
@@ -123,41 +124,31 @@ export async function unprovisionablePvcs(
  * could start the stopped Pods. Admission has covered the objects that the last point lacks.
  * @throws KubeError
  */
-export async function checkSource(
-  { world: { plan }, point, deps }: RestoreContext,
-  signal: AbortSignal,
-): Promise<Observation | undefined> {
+export const checkSource: SourceGuard = async (source, { world: { plan }, point }, signal) => {
   if (plan.move === undefined) return undefined;
   const { from } = plan.move;
-  const access = deps.clusters.region(from.region);
-  if (access.kind === 'unavailable') return { kind: 'blocked', message: access.message };
   const renamed = renamedBy(plan.transforms ?? []);
-  const needed = (await livePods(access.cluster, from, signal))
+  const needed = (await livePods(source, from, signal))
     .filter((pod) => pod.metadata.deletionTimestamp === undefined && controllerOf(pod)?.kind !== 'Job')
     .flatMap(neededToRestart)
     .filter((key) => point.object(renamed(key)) !== undefined);
-  const missing = await missingAmong(access.cluster, needed, signal);
+  const missing = await missingAmong(source, needed, signal);
   if (missing.length === 0) return undefined;
   return {
     kind: 'failed',
     message: `${firstFew(missing, 3)} was deleted in ${from.region}, so the Pods that use it would not start again in either region. Restore it from recovery point ${plan.recoveryPoint}, or run kubectl dr capture if it is no longer needed. ${SKIP_PREFLIGHT_HINT}`,
   };
-}
+};
 
 /** @throws KubeError */
-export async function checkPlatform(
-  context: RestoreContext,
-  signal: AbortSignal,
-): Promise<Observation | undefined> {
-  const { world, point, target, deps } = context;
-  const access = deps.clusters.region(world.plan.sourceRegion);
-  if (access.kind === 'unavailable') return { kind: 'blocked', message: access.message };
+export const checkPlatform: SourceGuard = async (source, context, signal) => {
+  const { point, target } = context;
   const isAutoscaled = (await autoscalingOf(context, signal)) !== undefined;
   return cannotTakeOver(target, [
     ...unfencedData(point.captured),
-    ...(await controllerProblems(access.cluster, context, isAutoscaled, signal)),
+    ...(await controllerProblems(source, context, isAutoscaled, signal)),
   ]);
-}
+};
 
 /** A planned move promises to lose nothing, but it stops no component of the cluster. */
 export const unfencedData = ({ objects, volumesWithoutData }: OpenPoint['manifest']): readonly string[] =>
@@ -172,17 +163,13 @@ export const unfencedData = ({ objects, volumesWithoutData }: OpenPoint['manifes
  * The preflight check that keeps a planned move from destroying or abandoning data outside PVCs.
  * Admission has covered the data that the last capture found. @throws KubeError
  */
-export async function checkUncopiedData(
-  { world: { plan, execution, acceptedSpec }, point, deps }: RestoreContext,
-  signal: AbortSignal,
-): Promise<Observation | undefined> {
+export const checkUncopiedData: SourceGuard = async (source, { world, point }, signal) => {
+  const { plan, execution, acceptedSpec } = world;
   if (plan.move === undefined || execution.spec.kind === 'Failover') return undefined;
-  const access = deps.clusters.region(plan.move.from.region);
-  if (access.kind === 'unavailable') return { kind: 'blocked', message: access.message };
-  const isolated = await isolatedPods(access.cluster, plan.move.from, signal);
+  const isolated = await isolatedPods(source, plan.move.from, signal);
   if (isolated.length > 0)
     return { kind: 'failed', message: describeIsolated(isolated, plan.move.from.region) };
-  const pods = await livePods(access.cluster, plan.move.from, signal);
+  const pods = await livePods(source, plan.move.from, signal);
   const staying = new Set(point.captured.leftOut.map(({ key }) => key));
   const abandoned = uncopiedDataOf(pods, acceptedSpec.replication).filter(
     ({ workload }) => !staying.has(workload),
@@ -190,4 +177,4 @@ export async function checkUncopiedData(
   const message =
     describeOnlyCopies(onlyCopiesIn(pods, acceptedSpec.replication)) ?? describeUncopied(abandoned);
   return message === undefined ? undefined : { kind: 'failed', message };
-}
+};

@@ -7,14 +7,11 @@ import { podOf, withoutMissing } from '../../../replication/restore/dry-run/pod.
 import type { Inputs } from '../inputs.ts';
 
 /** A capture follows every change and every Restore, so the default point often has the mistake too. */
-export function newestPointWarnings({
-  point,
-  context: { world, cache },
-}: Inputs['restore']): readonly string[] {
-  const { execution, plan } = world;
+export function newestPointWarnings({ point, context }: Inputs['restore']): readonly string[] {
+  const { execution, plan } = context.world;
   return point.manifest.objects.length === 0 &&
     execution.spec.recoveryPoint === 'latest' &&
-    cache.scenario?.status?.vanished?.point === undefined
+    context.cache.scenario?.status?.vanished?.point === undefined
     ? [
         `no object was missing compared with the newest recovery point, from ${plan.pointCapturedAt}. If the mistake happened before that, restore again with --at or --point`,
       ]

@@ -26,14 +26,10 @@ type SourceRegionInput = Pick<Inputs['periodic'], 'point' | 'request' | 'region'
 
 /** Without `region`, which is down then, every dependency counts as missing. @throws KubeError */
 export async function missingDependencies(
-  {
-    point,
-    request,
-    region,
-    dryRun,
-  }: Pick<SourceRegionInput, 'point' | 'request'> & Partial<Inputs['periodic']>,
+  input: Pick<SourceRegionInput, 'point' | 'request'> & Partial<Inputs['periodic']>,
   signal: AbortSignal,
 ) {
+  const { point, request, region, dryRun } = input;
   const { spec, provider, isReversed } = request;
   const places = { source: spec.source.region, recovery: spec.recovery.region, provider, isReversed };
   const { transforms } = spec.replication;

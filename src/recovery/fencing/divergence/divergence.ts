@@ -83,8 +83,6 @@ const withoutVeleroNote = ({ metadata, ...body }: KubeObject) => ({
 export const describeChange = ({ key, change, fields }: Change): string =>
   `${change} ${key}${fields === undefined ? '' : `: ${firstFew(fields, 5)}`}`;
 
-const folderOf = (scenario: ScenarioName): string => recordPrefix(RECORDS.divergence, scenario);
-
 /**
  * Builds a divergence file, which only a command without a key leaves unencrypted. Its changes exist nowhere else, so
  * nothing deletes it. The name includes `since`, because an epoch can have two.
@@ -96,7 +94,7 @@ export async function divergenceFile(
   content: { readonly since: string },
   signal: AbortSignal,
 ): Promise<{ readonly file: string; readonly body: Uint8Array }> {
-  const file = `${folderOf(scenario)}${epoch}-since-${content.since.replaceAll(/[-:]/g, '')}.json`;
+  const file = `${recordPrefix(RECORDS.divergence, scenario)}${epoch}-since-${content.since.replaceAll(/[-:]/g, '')}.json`;
   const body = Buffer.from(JSON.stringify(content, undefined, 2));
   const key = await currentKey(store, signal);
   return key === undefined ? { file, body } : { file: `${file}.age`, body: await encrypt(body, key) };

@@ -6,6 +6,7 @@
 import { controllerOf, groupOf, type KubeObject, objectKey, refKey, refOf } from '../../../api/object.ts';
 import { isOurs, PARKED_ANNOTATION, scenarioOf } from '../../../api/ownership.ts';
 import type { Side } from '../../../api/v1alpha1/placement.ts';
+import { uniqueBy } from '../../../domain/base/alike.ts';
 import { planStop, type StopPlan } from '../../../domain/data/standby/inert.ts';
 import { belongsTo } from '../../../domain/executions/fencing/pod-membership.ts';
 import { isFinished } from '../../../domain/graph/selection/omitted-objects.ts';
@@ -54,13 +55,10 @@ async function listStrays(
       if (root === undefined || rootType === undefined) continue;
       const crd = await cluster.get(CRDS, { name: `${rootType.resource}.${rootType.group}` }, signal);
       const isLocal = side.namespaces.includes(root.metadata.namespace ?? '');
-      strays.push({
-        type: rootType,
-        object: root,
-        stopping: isLocal ? planStop(root, crd) : { kind: 'unknown' },
-      });
+      const stopping: StopPlan = isLocal ? planStop(root, crd) : { kind: 'unknown' };
+      strays.push({ type: rootType, object: root, stopping });
     }
-  return [...new Map(strays.map((stray) => [objectKey(stray.object), stray])).values()];
+  return uniqueBy(strays, ({ object }) => objectKey(object));
 }
 
 const keysOf = ({ objects, leftOut }: PointManifest): string[] =>
