@@ -137,16 +137,16 @@ health: |
       print('role ' + (own === primary ? 'primary' : 'replica'));
       if (primary) print('agree primary@' + Number(set.term) + ' ' + primary.name);
       var voters = set.members.filter((one) => [1, 2, 7].includes(one.state)).length;
-      if (own.state !== 1 && own.state !== 2) print('problem this member is in the state ' + own.stateStr);
-      else if (!primary) print('problem the replica set has no primary');
-      else if (own === primary && (!member.ismaster || voters < set.majorityVoteCount)) print('problem the primary cannot commit writes');
-      else if (own !== primary && !set.syncSourceHost && !set.syncingTo) print('problem this secondary does not replicate');
+      if (own.state !== 1 && own.state !== 2) print('unjoined this member is in the state ' + own.stateStr);
+      else if (!primary) print('unjoined the replica set has no primary');
+      else if (own === primary && (!member.ismaster || voters < set.majorityVoteCount)) print('unjoined the primary cannot commit writes');
+      else if (own !== primary && !set.syncSourceHost && !set.syncingTo) print('unjoined this secondary does not replicate');
     }
     if (run('admin', { currentOp: 1, opid: 0 }).fsyncLock) print('problem this member is locked for writes. Unless a backup is running, repeat db.fsyncUnlock() until lockCount is 0')" "
     if (member.isreplicaset) throw new Error('this member is not in the configuration of a replica set. Compare rs.conf() with its host name');
     if (member.arbiterOnly) print('role replica');")
   printf '%s\n' "$report"
-  case $report in *'problem '*) fail "${report##*problem }" ;; esac
+  case $report in *'problem '*) fail "${report##*problem }" ;; *'unjoined '*) unjoined "${report##*unjoined }" ;; esac
 startFirst: Quorum
 fingerprint: |
   js "if ('$MODE' === 'Test' && !member.ismaster && !member.primary) throw new Error('the replica set has no primary');

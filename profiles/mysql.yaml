@@ -115,7 +115,7 @@ health: |
     history=$(field wsrep_cluster_state_uuid) position=$(field wsrep_last_committed)
     printf '%s\n' "cluster $history" "position $position" "members $(field wsrep_cluster_size)"
     state="$(field wsrep_cluster_status), $(field wsrep_local_state_comment), wsrep_ready=$(field wsrep_ready)"
-    [ "$state" = 'Primary, Synced, wsrep_ready=ON' ] || fail "this Galera member is not synced with a primary component: $state"
+    [ "$state" = 'Primary, Synced, wsrep_ready=ON' ] || unjoined "this Galera member is not synced with a primary component: $state"
     # Captures do not compare members.
     case $MODE in Snapshot | Files) exit ;; esac
     counts=$(generated "SELECT CONCAT('SELECT CONCAT(', QUOTE(CONCAT('agree ', REPLACE($table, ' ', '%20'), '@$position ')),
@@ -132,7 +132,7 @@ health: |
       SUM(member_state = 'ONLINE') online, SUM(member_state <> 'UNREACHABLE') * 2 > COUNT(*) quorum
       FROM performance_schema.replication_group_members")
     echo "members $(field online)"
-    [ "$(field state)/$(field quorum)" = ONLINE/1 ] || fail 'this member is not online in a majority of its replication group'
+    [ "$(field state)/$(field quorum)" = ONLINE/1 ] || unjoined 'this member is not online in a majority of its replication group'
     exit
   fi
 
@@ -164,8 +164,9 @@ health: |
   [ "$(field Auto_Position)/$(field relay_log_recovery)" != 0/OFF ] ||
     warn 'this replica may repeat transactions after a restore: set relay_log_recovery=ON'
   # The text of a replication error can contain rows.
+  if [ "$(field Last_SQL_Errno | sort -u)" = 0 ]; then end=unjoined; else end=fail; fi
   [ "$(field 'Slave_(IO|SQL)_Running' | sort -u)" = Yes ] ||
-    fail "this replica does not replicate (I/O error $(field Last_IO_Errno), SQL error $(field Last_SQL_Errno)). See SHOW $show STATUS"
+    $end "this replica does not replicate (I/O error $(field Last_IO_Errno), SQL error $(field Last_SQL_Errno)). See SHOW $show STATUS"
 # Bitnami's entrypoint bootstraps Galera only while no other member has an address.
 startFirst: Newest
 beforeStart: |

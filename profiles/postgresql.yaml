@@ -24,6 +24,8 @@ beforeStart: |
 # replays the WAL that it has. Clients may require TLS, so the server gets a certificate of its own if it can.
 standalone: |
   data=$(printf '%s\n' "$PATHS" | head -n 1)
+  # If the script paths failed in the source, the recovery point has only the mount paths.
+  [ -f "$data/PG_VERSION" ] || data=${PGDATA:-$data}
   version=$(cat "$data/PG_VERSION")
   PATH=$PATH:/usr/lib/postgresql/$version/bin:/usr/pgsql-$version/bin
   own=$(mktemp -d /dev/shm/antipode.XXXXXX)
@@ -216,7 +218,7 @@ health: |
     echo 'role replica'
     # A standby with another history is ahead of the stream, or restarts its receiver as soon as records arrive.
     { [ "$4" != 0 ] && sleep 1 && [ "$(sql -c "$receiver")" = "$4" ]; } ||
-      fail 'the standby does not stream from a primary. Check that one is running. If it is, read the log of the standby, and clone it again (patronictl reinit, or pg_basebackup)'
+      unjoined 'the standby does not stream from a primary. Check that one is running. If it is, read the log of the standby, and clone it again (patronictl reinit, or pg_basebackup)'
   else
     echo 'role primary'
     # Recovery accepts a WAL that ends early. A flush can stop at a page boundary, inside a record that is never replayed.
@@ -227,7 +229,7 @@ health: |
       [ "$reached" = t ] ||
         fail "the restored WAL ends before $end, so commits are missing. Use another recovery point, or delete $data/antipode_wal_end to accept the loss"
     fi
-    [ "$5" = t ] || fail 'commits wait for a synchronous standby. Start the standbys in synchronous_standby_names'
+    [ "$5" = t ] || unjoined 'commits wait for a synchronous standby. Start the standbys in synchronous_standby_names'
   fi
 fingerprint: |
   connect

@@ -17,20 +17,22 @@ paths: |
 # Each queue has its own leader, so nodes have no role. This reads the node's tables, and sends nothing to the queues.
 health: |
   report=$(rabbitmqctl eval 'Require = fun(true, _) -> ok; (false, Problem) -> io:format("problem ~ts~n", [Problem]) end,
+    Joined = fun(true, _) -> ok; (false, Problem) -> io:format("unjoined ~ts~n", [Problem]) end,
     case rabbit:is_running() of false -> Require(false, "RabbitMQ is not running on this node: see the log of the Pod"); true ->
       {All, Up} = try {rabbit_nodes:list_members(), rabbit_nodes:list_running()} catch error:undef -> {rabbit_nodes:all(), rabbit_nodes:all_running()} end,
       io:format("cluster ~s~nmembers ~b~n", [rabbit_nodes:persistent_cluster_id(), length(All)]),
-      Require(2 * length(Up) > length(All), "this node does not reach a majority: see rabbitmqctl cluster_status"),
+      Joined(2 * length(Up) > length(All), "this node does not reach a majority: see rabbitmqctl cluster_status"),
       Require([A || {{resource_limit, _, _}, _} = A <- rabbit_alarm:get_alarms()] =:= [], "a memory or disk alarm blocks publishers: see rabbitmq-diagnostics alarms"),
       Require([L || #{status := suspended} = L <- maps:values(ranch:info())] =:= [], "its listeners are suspended: run rabbitmq-upgrade revive"),
       [Require(rabbit_vhost_sup_sup:is_vhost_alive(V), ["a virtual host is down: run rabbitmqctl restart_vhost -p ", V]) || V <- rabbit_vhost:list_names()],
-      [Require(is_pid(whereis(Id)) andalso [S || S <- ets:lookup(ra_state, Id), lists:member(element(2, S), [leader, follower])] =/= [],
+      [Joined(is_pid(whereis(Id)) andalso [S || S <- ets:lookup(ra_state, Id), lists:member(element(2, S), [leader, follower])] =/= [],
           [rabbit_misc:rs(amqqueue:get_name(Q)), " does not replicate to this node: see rabbitmq-queues quorum_status"])
         || Q <- rabbit_amqqueue:list_local_quorum_queues(), {Id, _} <- [amqqueue:get_pid(Q)]], ok
     end.' 2>&1) || fail "$(printf '%s\n' "$report" | sed '/^Most common reasons/,/^====/d; /^Current node details/,$d')"
   printf '%s\n' "$report"
-  problems=$(printf '%s\n' "$report" | sed -n 's/^problem //p' | head -n 3)
-  [ -z "$problems" ] || fail "$problems"
+  problems=$(printf '%s\n' "$report" | sed -nE 's/^(problem|unjoined) //p' | head -n 3)
+  if printf '%s\n' "$report" | grep -q '^problem '; then fail "$problems"; fi
+  [ -z "$problems" ] || unjoined "$problems"
 # If two older copies elect a leader, a quorum queue crashes when the newest copy joins them.
 startFirst: Quorum
 # With Mnesia as the metadata store, no node finishes its start until all the others run.

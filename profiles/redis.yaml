@@ -87,7 +87,7 @@ health: |
   if [ "$(field role)" = master ]; then echo role primary; else echo role replica; fi
   if [ "$(field cluster_enabled)" = 1 ]; then
     echo "cluster $(cli CLUSTER NODES | grep -vE '^$|handshake|noaddr' | cut -c 1-40 | sort | head -n 1)"
-    cli CLUSTER INFO | grep -qx cluster_state:ok || fail 'CLUSTERDOWN: see CLUSTER NODES, and run CLUSTER MEET for each Pod'
+    cli CLUSTER INFO | grep -qx cluster_state:ok || unjoined 'CLUSTERDOWN: see CLUSTER NODES, and run CLUSTER MEET for each Pod'
     # After a start, the state is ok until the node timeout, even if no peer has answered.
     silent() {
       cli CLUSTER NODES | while read -r _ address roles _ pinged _ _ link slots; do
@@ -96,12 +96,12 @@ health: |
     }
     first=$(silent)
     if [ -n "$first" ] && sleep 1 && still=$(silent | grep -xF "$first"); then
-      fail 'no answer from the masters at' $still '- run CLUSTER MEET for each Pod'
+      unjoined 'no answer from the masters at' $still '- run CLUSTER MEET for each Pod'
     fi
   elif [ "$(field master_link_status)" != down ]; then
     echo "cluster $(field master_replid)"
   fi
-  [ "$(field master_link_status)" != down ] || fail "this replica is disconnected from its master $(field master_host)"
+  [ "$(field master_link_status)" != down ] || unjoined "this replica is disconnected from its master $(field master_host)"
 # The pause ends with the server. A replica confirms its offset once a second.
 drain: |
   connect

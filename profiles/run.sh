@@ -4,6 +4,9 @@ script=$1 MOUNTS=$2 PATHS=$3 MODE=$4 PEERS=${5:-} POD=${6:-} SEED=${7:-}
 
 fail() { printf '%s\n' "$*" >&2; exit 1; }
 
+# unjoined TEXT: in the script `health`, fails only because the member lacks its peers. Check everything else first.
+unjoined() { echo antipode-unjoined >&5; fail "$@"; }
+
 # redacted TEXT: prints it without credentials, which must not leave the container for the status
 redacted() (
   text=$1

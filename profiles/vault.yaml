@@ -36,7 +36,7 @@ health: |
   echo "cluster $(field cluster_id)"
   [ "$(field ha_enabled)" = true ] || exit 0
   if [ "$(field is_self)" = true ]; then echo role primary; else echo role replica; fi
-  [ -n "$(field leader_address)" ] || fail 'Vault has no active server: unseal a majority of its members'
+  [ -n "$(field leader_address)" ] || unjoined 'Vault has no active server: unseal a majority of its members'
 afterStart: |
   connect
   [ "$(field type)/$(field initialized)/$(field sealed)" != shamir/true/true ] || echo manual

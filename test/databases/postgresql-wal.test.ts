@@ -73,6 +73,7 @@ test('a server that starts from a shortened WAL is not healthy', async () => {
   expect(Number(await restored.run(SUM))).toBeLessThan(20_000);
   expect(await script(restored, 'postgresql', 'health')).toMatchObject({
     ok: false,
+    lines: expect.not.arrayContaining(['antipode-unjoined']),
     output: expect.stringContaining('antipode_wal_end'),
   });
   await restored.run('rm /data/pg/antipode_wal_end');

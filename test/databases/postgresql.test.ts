@@ -199,6 +199,7 @@ test.each([
     expect(await script(copy, 'postgresql', 'check')).toMatchObject({ ok: true });
   }
   expect(await script(first, 'postgresql', 'health')).toMatchObject({ ok: true });
+  expect((await script(second, 'postgresql', 'health')).lines).toContain('antipode-unjoined');
   expect(await first.run(psql('DELETE FROM busy; SHOW ssl'))).toBe(mode === 'Snapshot' ? 'on' : 'off');
   expect(await second.run(psql('SELECT pg_is_in_recovery(), count(*) FROM pg_stat_wal_receiver'))).toBe(
     't|0',

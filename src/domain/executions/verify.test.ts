@@ -46,16 +46,8 @@ test('DNS waits for the step unless it is aside', () => {
 });
 
 test('a DR test does not require the cluster that an omitted operator forms, and records that it was needed', () => {
-  const after = (state: HealthState, waited: number) => {
-    const verification = { findings: [], withoutOperator: [{ state, message: '' }], coversAllData: true };
-    const result = concludeVerification(verification, planned, seconds(waited));
-    return result.kind === 'done' ? result.token : result.kind;
-  };
-
-  expect([after('broken', 0), after('broken', 30), after('degraded', 30)]).toEqual([
+  expect([0, 30].map((waited) => conclude('unjoined', planned, waited))).toEqual([
     'waiting',
     'NeedsOperator',
-    'NeedsOperator',
   ]);
-  expect([after('healthy', 0), after('unreachable', 30)]).toEqual(['Served', 'waiting']);
 });

@@ -51,8 +51,6 @@ export function verifySteps(
 
 export interface Verification {
   readonly findings: readonly HealthFinding[];
-  /** About the databases and Services whose operator a DR test has omitted. */
-  readonly withoutOperator?: readonly HealthFinding[];
   /** Whether databases were checked, and no other restored PVC is in use. Its software could be down unnoticed. */
   readonly coversAllData: boolean;
 }
@@ -66,18 +64,16 @@ const REMEDY = "This is normal while the application starts. If it lasts, check 
  * @param waited the time since the step started, or last saw a broken database
  */
 export function concludeVerification(
-  { findings: others, withoutOperator = [], coversAllData }: Verification,
+  { findings, coversAllData }: Verification,
   plan: ExecutionPlan,
   waited: Millis,
 ): Observation {
-  // Only the operator may be able to form a cluster. The Check steps still read the data of each member.
-  const isUnformed = ({ state }: HealthFinding): boolean => state === 'broken' || state === 'degraded';
-  const unformed = withoutOperator.filter(isUnformed).map(({ message }) => message);
-  const findings = [...others, ...withoutOperator.filter((one) => !isUnformed(one))];
   const messages = (...states: readonly HealthState[]): readonly string[] =>
     states.flatMap((wanted) =>
       findings.filter(({ state }) => state === wanted).map(({ message }) => message),
     );
+  // Only the operator may be able to form a cluster. The Check steps still read the data of each member.
+  const unformed = messages('unjoined');
   const isEarly = waited < graceOf(plan);
   const awaited = [
     ...messages('broken'),

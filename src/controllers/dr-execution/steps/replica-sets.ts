@@ -50,8 +50,9 @@ export function checkOf(result: ScriptResult, source: Recorded): MemberCheck {
   if (result.kind === 'missing' || result.notRun === 'refused') return { kind: 'impossible', problem };
   // A login that worked in the source and is refused now suggests that the server has other data.
   if (couldNotCheck(result) && !workedInSource({ source })) return { kind: 'impossible', problem };
+  const isUnjoined = result.lines.includes('antipode-unjoined');
   return result.notRun === undefined
-    ? { kind: 'ran', health: parseHealth(result.lines, false), problem }
+    ? { kind: 'ran', health: parseHealth(result.lines, false), problem, isUnjoined }
     : { kind: 'unreachable', problem };
 }
 

@@ -5,7 +5,9 @@ import { between, seconds } from '../../../domain/base/time.ts';
 import {
   type CheckedMember,
   type HealthFinding,
+  type HealthState,
   judgeDatabases,
+  judgeWithoutOperator,
 } from '../../../domain/data/databases/cluster-health.ts';
 import { podOfDatabase } from '../../../domain/data/databases/recognise.ts';
 import { databasesIn } from '../../../domain/data/databases/test-coverage.ts';
@@ -115,9 +117,9 @@ async function gather(context: RestoreContext, signal: AbortSignal): Promise<Ver
   };
   const databases = judgeDatabases(checked.flat().filter((member) => !lacksOperator(member)));
   if (context.step.kind === 'VerifyData') return { findings: databases, coversAllData: false };
-  const checkServices = (keys: readonly string[]) =>
-    inParallel(keys, EXEC_CONCURRENCY, (key) => checkService(key, context, signal));
-  const services = await checkServices(servicesToCheck(point));
+  const checkServices = (keys: readonly string[], failure: HealthState) =>
+    inParallel(keys, EXEC_CONCURRENCY, (key) => checkService(key, failure, context, signal));
+  const services = await checkServices(servicesToCheck(point), 'degraded');
   // Until they have joined, every member may be a primary.
   if (databases.every(({ state }) => state !== 'broken')) checkLeaders(checked.flat(), context);
   const isChecked = new Map(members.map(({ id }, index) => [id, checked[index]?.length === 1]));
@@ -135,10 +137,8 @@ async function gather(context: RestoreContext, signal: AbortSignal): Promise<Ver
       ...services,
       ...(await compareOwners(context, signal)),
       ...(await findRollouts(context, signal)),
-    ],
-    withoutOperator: [
-      ...judgeDatabases(checked.flat().filter(lacksOperator)),
-      ...(await checkServices(omitted?.services ?? [])),
+      ...judgeDatabases(checked.flat().filter(lacksOperator), judgeWithoutOperator),
+      ...(await checkServices(omitted?.services ?? [], 'unjoined')),
     ],
     coversAllData: checked.flat().length > 0 && used.every(isCovered),
   };
@@ -194,11 +194,12 @@ async function compareOwners(
 /** The Service may be one for replicas, so its lack of endpoints does not show that the application is down. */
 async function checkService(
   key: string,
+  failure: HealthState,
   { target }: RestoreContext,
   signal: AbortSignal,
 ): Promise<HealthFinding> {
   const { namespace = '', name = '' } = parseRefKey(key) ?? {};
   return readyEndpoints(await listEndpointSlices(target, namespace, name, signal)).length > 0
     ? { state: 'healthy', message: `${key} has endpoints` }
-    : { state: 'degraded', message: `${key} has no ready endpoint, unlike in the source` };
+    : { state: failure, message: `${key} has no ready endpoint, unlike in the source` };
 }

@@ -5,7 +5,13 @@ import type { PointDatabase } from '../../objects/point-format/point.ts';
 import type { MemberHealth } from './health.ts';
 
 export type MemberCheck =
-  | { readonly kind: 'ran'; readonly health: MemberHealth; readonly problem?: string }
+  /** `isUnjoined`: it has failed only because it lacks its peers. */
+  | {
+      readonly kind: 'ran';
+      readonly health: MemberHealth;
+      readonly problem?: string;
+      readonly isUnjoined?: boolean;
+    }
   /** `impossible`: another attempt does not help, because a permission or a program is missing. */
   | { readonly kind: 'unreachable' | 'impossible'; readonly problem: string };
 
@@ -21,6 +27,8 @@ export type HealthState =
   | 'degraded'
   /** It accepts no requests, or its members contradict each other. */
   | 'broken'
+  /** It lacks only what an operator provides, which a DR test has omitted. */
+  | 'unjoined'
   /** The check could not run this time. */
   | 'unreachable'
   /** The check cannot run, or it did not pass in the source either. */
@@ -56,9 +64,12 @@ export function databasesOf(members: readonly CheckedMember[]): readonly (readon
 }
 
 /** @returns one finding for each database */
-export const judgeDatabases = (members: readonly CheckedMember[]): readonly HealthFinding[] =>
+export const judgeDatabases = (
+  members: readonly CheckedMember[],
+  judge = judgeDatabase,
+): readonly HealthFinding[] =>
   databasesOf(members).map((database) => {
-    const { state, message } = judgeDatabase(database);
+    const { state, message } = judge(database);
     return { state, message: `${database.map(workload)[0]} ${message}` };
   });
 
@@ -120,6 +131,24 @@ function judgeDatabase(members: readonly CheckedMember[]): HealthFinding {
   return healthy.length === 0
     ? finding('unknown', 'fails its health check, which had not passed in the source either', members)
     : { state: 'healthy', message: `accepts requests on ${healthy.length} of ${members.length} members` };
+}
+
+/** An omitted operator explains only that the members form no cluster. Each must still answer, and have sound data. */
+export function judgeWithoutOperator(members: readonly CheckedMember[]): HealthFinding {
+  const answers = answersOf(members);
+  const contradiction = disagreement(answers.filter(({ health }) => health.isHealthy));
+  if (contradiction !== undefined) return { state: 'broken', message: contradiction };
+  const failed = answers
+    .filter(({ check }) => check.kind === 'ran' && !check.health.isHealthy && check.isUnjoined !== true)
+    .filter((one) => workedInSource(one) || one.health.role === 'primary');
+  if (failed.length > 0)
+    return finding(failed.some(workedInSource) ? 'broken' : 'unknown', 'fails its health check', failed);
+  const unchecked = members.filter(({ check }) => check.kind !== 'ran');
+  const found = judgeDatabase(unchecked.length > 0 ? unchecked : members);
+  // The script's advice is for a cluster that should have formed.
+  return found.state === 'broken' || found.state === 'degraded'
+    ? { state: 'unjoined', message: 'has not formed its cluster' }
+    : found;
 }
 
 /** Members usually fail alike, so one cause is enough. */

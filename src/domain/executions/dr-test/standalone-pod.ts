@@ -7,7 +7,7 @@ import type { KubeObject } from '../../../api/object.ts';
 import type { DatabaseProfile } from '../../../api/v1alpha1/dr-scenario-databases.ts';
 import { databasesIn } from '../../data/databases/test-coverage.ts';
 import { claimsOf } from '../../data/startup/members.ts';
-import type { PointVolume } from '../../objects/point-format/point.ts';
+import type { PointDatabase, PointVolume } from '../../objects/point-format/point.ts';
 
 /** The operator's program answers the probes, and runs the hooks. */
 const OPERATED_FIELDS = ['args', 'lifecycle', 'livenessProbe', 'readinessProbe', 'startupProbe'];
@@ -28,14 +28,17 @@ export function standalonePod(
 ): KubeObject | undefined {
   const claims = claimsOf(pod);
   const databases = [...databasesIn(volumes.filter(({ claim }) => claims.includes(claim))).values()];
+  const scriptOf = ({ profile }: PointDatabase): string =>
+    profiles.find(({ name }) => name === profile)?.standalone ?? '';
   const containers = arrayAt(pod, 'spec', 'containers')
     .filter(isFields)
     .flatMap((container): Fields[] => {
-      const database = databases.find((one) => one.container === container['name'] && !one.hasNoShell);
-      const { standalone = '' } = profiles.find(({ name }) => name === database?.profile) ?? {};
-      if (database === undefined || standalone === '') return [];
+      const database = databases.find(
+        (one) => one.container === container['name'] && !one.hasNoShell && scriptOf(one) !== '',
+      );
+      if (database === undefined) return [];
       // The kubelet expands `$(NAME)` in a command, and reduces `$$` to `$`.
-      const command = standaloneCommand(standalone, database.paths).map((word) =>
+      const command = standaloneCommand(scriptOf(database), database.paths).map((word) =>
         word.replaceAll('$', '$$$$'),
       );
       return [{ ...omit(container, OPERATED_FIELDS), command }];

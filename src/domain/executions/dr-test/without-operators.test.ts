@@ -55,7 +55,7 @@ const groupOf = (pods: readonly (KubeObject | undefined)[], ready = pods.length)
 
 interface Source {
   readonly pods?: readonly PodGroup[];
-  /** The profile of the database that the capture has found in each Pod. */
+  /** The profiles of the databases that the capture has found in each Pod, separated by spaces. */
   readonly profile?: string;
   readonly others?: readonly KubeObject[];
   readonly transforms?: Parameters<typeof drTestPoint>[2];
@@ -88,9 +88,16 @@ function testOf({
   const volumes = [0, 1].map((index) => ({
     claim: `PersistentVolumeClaim/mq/data-${index}`,
     strategy: 'Mover',
-    databases: profile && [
-      { profile, pod: `node-${index}`, container: 'server', mounts: ['/a'], paths: ['/a/$(b)'] },
-    ],
+    databases: profile
+      ?.split(' ')
+      .map((name) => ({
+        profile: name,
+        pod: `node-${index}`,
+        container: 'server',
+        mounts: ['/a'],
+        paths: ['/a/$(b)'],
+      })),
+    reason: '',
   })) as PointVolume[];
   const manifest = {
     ...manifestOf({ units: [...byKey.keys()], objects: entries }),
@@ -172,6 +179,10 @@ test("a Pod that needs its operator runs only its database, with its profile's s
     automountServiceAccountToken: false,
     initContainers: [{ name: 'antipode-isolation' }, { name: 'antipode-names' }],
   });
+});
+
+test('it also starts if another profile, without that script, has found files in the container', () => {
+  expect(podsIn(testOf({ ...needsOperator, profile: 'sqlite postgresql' }))).toHaveLength(2);
 });
 
 test('such a test does not show that a failover works without the operator', () => {
