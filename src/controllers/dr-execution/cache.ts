@@ -101,6 +101,8 @@ interface RunState {
   readonly memberChecks: Map<string, MemberCheck>;
   /** By namespace. */
   readonly refills: Map<string, NamespaceRefill>;
+  /** The waits and findings of the joining of database members that follows the last step. */
+  ending?: { readonly memory: StartMemory; readonly found: Findings[] };
   /** The journal with the progress that has not been published yet, and since when it differs. */
   deferred?:
     | { readonly steps: readonly StepStatus[]; readonly findings: Findings | undefined; readonly since: Tick }

@@ -17,7 +17,7 @@ import { drExecutionStatus, type StepStatus } from '../../api/v1alpha1/dr-execut
 import { between, millis, seconds, type Tick } from '../../domain/base/time.ts';
 import { drTestId } from '../../domain/data/transforms/test-namespaces.ts';
 import { isAutomatic, refuse } from '../../domain/executions/admission/admit.ts';
-import { pvcDataStates } from '../../domain/executions/findings.ts';
+import { mergeFindings, pvcDataStates } from '../../domain/executions/findings.ts';
 import { restoresPvcData } from '../../domain/executions/pvc-restore.ts';
 import { objectsOfUnit } from '../../domain/objects/point-format/point.ts';
 import {
@@ -56,7 +56,7 @@ import { runningKind } from './kinds/kinds.ts';
 import { removeMoveFinalizer } from './move/finalizers.ts';
 import { openIfPrompt } from './open-point.ts';
 import { isWatched } from './running/act.ts';
-import { endHolds } from './running/end-holds.ts';
+import { endHolds, type HoldsAtEnd } from './running/end-holds.ts';
 import { type Journal, runSteps } from './running/run-steps.ts';
 import { isPaused } from './running/running-status.ts';
 import { publish } from './status.ts';
@@ -215,14 +215,22 @@ async function advance(
   const retries = Math.max(control.retry ?? 0, execution.status.retries ?? 0);
   const isRetry = retries > (execution.status.retries ?? 0);
   const journal = await runSteps({ world: acting, cache, deps }, isRetry, signal);
-  const { steps, findings, observations, replanned } = journal;
+  const { steps, observations, replanned } = journal;
   const unpublished = { base: execution.status, deferred: cache.run.deferred, observations };
   const now = deps.clock.now();
   if (defer(acting, journal, cache, deps.clock.tick()))
     return nextPass(world, steps, cache, deps.clock.tick());
   if (isRetry) for (const step of steps) if (step.phase === 'Pending') resetAttempts(cache, step);
-  const isAtEnd = isOver(steps) && !isPaused(control);
-  const observed = isAtEnd ? await conclude({ world: acting, cache, deps }, journal, signal) : {};
+  if (isRetry) cache.run.ending?.memory.clear();
+  const isDue = isOver(steps) && !isPaused(control);
+  const { isJoining = false, ...held } = isDue
+    ? await endHolds({ world: { ...acting, steps }, cache, deps }, signal)
+    : {};
+  const findings = isJoining ? mergeFindings([journal.findings, held]) : journal.findings;
+  const isAtEnd = isDue && !isJoining;
+  const observed = isAtEnd
+    ? await conclude({ world: acting, cache, deps }, { ...journal, held }, signal)
+    : { isJoining };
   const status = {
     ...nextStatus(world, steps, cache.point.opened?.manifest, now, observed),
     ...(!isAtEnd && findings && { findings }),
@@ -233,25 +241,25 @@ async function advance(
     if (isConflict(error)) cache.run.unpublished = unpublished;
     throw error;
   });
+  if (isJoining) return REQUEUE_SOON;
   return isAtEnd ? done : nextPass(world, steps, cache, deps.clock.tick());
 }
 
 /** Lets the kind of execution finish, and completes the input of the report. */
 async function conclude(
   pass: Pass,
-  { steps, findings = {} }: Journal,
+  { steps, findings = {}, held: { notes: lifted = [], ...loss } }: Journal & { readonly held: HoldsAtEnd },
   signal: AbortSignal,
 ): Promise<Observed> {
   const { world, cache, deps } = pass;
   const { plan } = world;
   // After a restart, an execution can end without another step that needs the point.
   if (cache.point.read.underWay === undefined) await openIfPrompt(pass, signal);
-  const { notes: lifted = [], ...loss } = await endHolds({ world: { ...world, steps }, cache, deps }, signal);
   // Read the verdict again: a source that failed just before the execution started has been marked Failed by now.
   const source = await regionFacts(plan.sourceRegion, deps.objective, signal);
   const concluded = await runningKind(world).conclude?.({ ...pass, world: { ...world, steps } }, signal);
   const { notes = [], network = [] } = findings;
-  const dataNotes = [...notes, ...lifted, ...(concluded?.warnings ?? [])];
+  const dataNotes = [...new Set([...notes, ...lifted]), ...(concluded?.warnings ?? [])];
   const claims = pvcDataStates(findings);
   return { notes: concluded?.notes ?? [], dataNotes, claims, network, source, ...loss };
 }

@@ -123,7 +123,7 @@ export function nextStatus(
   steps: readonly StepStatus[],
   manifest: PointManifest | undefined,
   now: Instant,
-  observed: Observed = {},
+  { isJoining = false, ...observed }: Observed & { readonly isJoining?: boolean } = {},
 ): DRExecutionStatus {
   const { generation } = execution;
   const outcome = outcomeOf(steps);
@@ -137,6 +137,8 @@ export function nextStatus(
   const { control } = execution.spec;
   if (outcome.kind === 'unfinished' || isPaused(control))
     return unfinishedStatus(running, control, generation, now);
+  if (isJoining)
+    return { ...running, message: 'joining the members of a database before admitting its clients' };
   const ended = (complete: ConditionUpdate, report: ExecutionReport | undefined): DRExecutionStatus => ({
     ...running,
     finishedAt: toRfc3339(now),

@@ -88,15 +88,13 @@ function testOf({
   const volumes = [0, 1].map((index) => ({
     claim: `PersistentVolumeClaim/mq/data-${index}`,
     strategy: 'Mover',
-    databases: profile
-      ?.split(' ')
-      .map((name) => ({
-        profile: name,
-        pod: `node-${index}`,
-        container: 'server',
-        mounts: ['/a'],
-        paths: ['/a/$(b)'],
-      })),
+    databases: profile?.split(' ').map((name) => ({
+      profile: name,
+      pod: `node-${index}`,
+      container: 'server',
+      mounts: ['/a'],
+      paths: ['/a/$(b)'],
+    })),
     reason: '',
   })) as PointVolume[];
   const manifest = {
