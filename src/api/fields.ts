@@ -63,7 +63,10 @@ export function textsAt(value: unknown, ...path: readonly string[]): string[] {
 }
 
 /** Returns the named fields that are present. */
-export function pick(fields: Fields | undefined, names: readonly string[]): Fields {
+export function pick<T>(
+  fields: Readonly<Record<string, T>> | undefined,
+  names: readonly string[],
+): Record<string, T> {
   return Object.fromEntries(Object.entries(fields ?? {}).filter(([name]) => names.includes(name)));
 }
 

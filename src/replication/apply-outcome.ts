@@ -36,6 +36,11 @@ export type ApplyOutcome =
   /** A permanent rejection (invalid, forbidden, kind not served). */
   | (NotApplied & { readonly kind: 'refused' });
 
+export function withNote(outcome: ApplyOutcome, note: string | undefined): ApplyOutcome {
+  if (outcome.kind !== 'applied' || note === undefined) return outcome;
+  return { ...outcome, note: outcome.note === undefined ? note : `${outcome.note}; ${note}` };
+}
+
 /**
  * The progress and findings of a dry run. Pass it back in to resume. It holds only plain values, so discarding it
  * loses nothing but time: the region's cleanup deletes its stand-ins.

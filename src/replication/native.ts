@@ -137,8 +137,8 @@ export function nativeServices(given: NativeEngineDeps): Services {
       const found = await withHolds(listing, holdMatters(listing, owner, request, now), store, signal);
       const missing = await missingPoints(request.listed, found, scenario, store, signal);
       const remove = (permit: Permit<string>) => erase(permit, signal);
-      const pruning = { log, now, remove, missing };
-      const pruned = await pruneSurveyed(found, owner, request, pruning, signal);
+      const pruning = { listing: found, owner, request, log, now, remove, missing };
+      const pruned = await pruneSurveyed(pruning, signal);
       return { ...pruned, problems: [...incomplete.problems, ...(pruned.problems ?? [])] };
     },
     remove: async (scenario, permit, signal) => {
@@ -163,13 +163,11 @@ export function nativeServices(given: NativeEngineDeps): Services {
           ? undefined
           : (reading: AbortSignal) => volumesBefore(point.manifest, oldestData, deps, reading);
       const volumes = createPvcPreparer({
+        ...options,
         ...placing,
         creator,
         mover,
         earlier,
-        guard: options.guard,
-        isPlannedMove: options.isPlannedMove,
-        execution: options.execution,
         request: options.volumes,
       });
       return restoreObjects({ ...session, point, scenario, options, log, volumes }, keys, signal);

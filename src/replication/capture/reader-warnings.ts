@@ -43,10 +43,8 @@ function describeForbidden({ type, namespace, name, by }: ForbiddenRead, region:
   return `${key}, referenced by ${by ?? 'another object'}, cannot be read and is not in the recovery point: ${remedy('get')}`;
 }
 
-function describeUnwatched(kind: string): string {
-  return `watching ${kind} is forbidden in the source region, so every capture lists it: grant the operator permission to list and watch it cluster-wide`;
-}
+const describeUnwatched = (kind: string): string =>
+  `watching ${kind} is forbidden in the source region, so every capture lists it: grant the operator permission to list and watch it cluster-wide`;
 
-function describeServiceWithoutBackend(service: string): string {
-  return `${service} is replicated as a dependency, but its workload is not: it will have no endpoints after a recovery`;
-}
+const describeServiceWithoutBackend = (service: string): string =>
+  `${service} is replicated as a dependency, but its workload is not: it will have no endpoints after a recovery`;

@@ -61,20 +61,13 @@ export async function verify(
     first.differences.length === 0
       ? first
       : compare(point.manifest, now, await changedFields(deps.store, point, now, signal));
-  const creator = {
-    owner: { ...point.manifest.scenario, objective: deps.objective },
-    store: deps.store.location,
-  };
+  const { manifest } = point;
+  const creator = { owner: { ...manifest.scenario, objective: deps.objective }, store: deps.store.location };
+  const claim = (key: string) => now.included.get(key)?.object;
   const { problems, warnings, restored } =
     compared.differences.length > 0
       ? confirmation()
-      : await verifyVolumeCopies(
-          point.manifest,
-          spec,
-          recovery,
-          { ...deps, creator, claim: (key) => now.included.get(key)?.object },
-          signal,
-        );
+      : await verifyVolumeCopies({ ...deps, manifest, spec, recovery, creator, claim }, signal);
   const differences = [...compared.differences, ...problems];
   if (differences.length === 0) {
     markVerified(deps.cache, point, readAt);

@@ -2,14 +2,14 @@
  * Writes and reads a recovery point's tar.gz in Velero's format. The output is reproducible, because entries are
  * sorted and timestamps are fixed.
  */
+import { createHash } from 'node:crypto';
 import { Transform } from 'node:stream';
 import { buffer, text } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip, createGzip } from 'node:zlib';
 import { extract, pack } from 'tar-stream';
-import { isFields, parseJson, textAt } from '../../api/fields.ts';
-import type { KubeObject } from '../../api/object.ts';
-import { refOf } from '../../api/object.ts';
+import { parseJson, textAt } from '../../api/fields.ts';
+import { type KubeObject, refOf } from '../../api/object.ts';
 import { PointDamagedError } from '../engine.ts';
 import { compactObject, withExpandedManagedFields } from '../objects/managed-fields.ts';
 import { archivePaths, isMainPath, VELERO_FORMAT_VERSION } from './layout.ts';
@@ -39,6 +39,20 @@ export async function* archiveChunks(objects: readonly ArchivedObject[]): AsyncG
     gzip.destroy(error instanceof Error ? error : new Error(String(error))),
   );
   yield* gzip as AsyncIterable<Uint8Array>;
+}
+
+/** Passes the chunks of an archive through. Call `digest` once they have all been read. */
+export function digesting(source: AsyncIterable<Uint8Array>) {
+  const hash = createHash('sha256');
+  let bytes = 0;
+  async function* chunks(): AsyncGenerator<Uint8Array> {
+    for await (const chunk of source) {
+      hash.update(chunk);
+      bytes += chunk.byteLength;
+      yield chunk;
+    }
+  }
+  return { chunks: chunks(), digest: () => ({ sha256: hash.digest('hex'), bytes }) };
 }
 
 /** The chunk size for zlib. Each call costs more than compressing the three small pieces of a tar entry. */
@@ -137,11 +151,5 @@ function parseObject(path: string, json: string): KubeObject {
   return compactObject(value);
 }
 
-function isKubeObject(value: unknown): value is KubeObject {
-  return (
-    isFields(value) &&
-    textAt(value, 'apiVersion') !== undefined &&
-    textAt(value, 'kind') !== undefined &&
-    textAt(value, 'metadata', 'name') !== undefined
-  );
-}
+const isKubeObject = (value: unknown): value is KubeObject =>
+  [['apiVersion'], ['kind'], ['metadata', 'name']].every((path) => textAt(value, ...path) !== undefined);

@@ -34,7 +34,10 @@ import { nameOfKey, nameStem, OWNERSHIP_MARKERS } from './layout.ts';
 import { type PointListing, storeProblem } from './list.ts';
 import { isOwn, type Owner } from './ownership-marker.ts';
 
-export interface PruneDeps {
+export interface Pruning {
+  readonly listing: PointListing;
+  readonly owner: Owner;
+  readonly request: PruneRequest;
   readonly log: Log;
   readonly now: Instant;
   /** Removes all files of one point. */
@@ -44,17 +47,12 @@ export interface PruneDeps {
 }
 
 /** @throws whatever `request.use` throws, and any error from `remove` other than a StoreError */
-export async function pruneSurveyed(
-  survey: PointListing,
-  owner: Owner,
-  request: PruneRequest,
-  deps: PruneDeps,
-  signal: AbortSignal,
-): Promise<Pruned> {
-  const toRemove = await droppedOf(survey, owner, request, deps, signal);
-  const rest = await removeUnused(toRemove, request, deps, signal);
-  const kept = flagForeignPoints(survey.points, owner).filter(({ name }) => !toRemove.has(name));
-  return { kept, ...rest, missing: deps.missing };
+export async function pruneSurveyed(pruning: Pruning, signal: AbortSignal): Promise<Pruned> {
+  const { listing, owner, missing } = pruning;
+  const toRemove = await droppedOf(pruning, signal);
+  const rest = await removeUnused(toRemove, pruning, signal);
+  const kept = flagForeignPoints(listing.points, owner).filter(({ name }) => !toRemove.has(name));
+  return { kept, ...rest, missing };
 }
 
 /** A point's hold in the store matters if retention may drop it, or if no RecoveryPoint has the reason yet. */
@@ -76,16 +74,11 @@ export const flagForeignPoints = (points: readonly PointSummary[], owner: Owner)
   points.map((point) => (isOwn(point, owner) ? point : { ...point, foreign: true }));
 
 /** Returns the points to remove, with the reason. Empty while an execution has yet to choose its point. */
-async function droppedOf(
-  { points, damaged }: PointListing,
-  owner: Owner,
-  request: PruneRequest,
-  { log, now, missing }: PruneDeps,
-  signal: AbortSignal,
-): Promise<ReadonlyMap<string, string>> {
+async function droppedOf(pruning: Pruning, signal: AbortSignal): Promise<ReadonlyMap<string, string>> {
+  const { listing, owner, request, log, now, missing } = pruning;
   const held = new Set(missing?.points);
-  const lost = damaged.filter((point) => isOwn(point, owner) && !held.has(point.name));
-  const own = candidatesOf(points, owner, request);
+  const lost = listing.damaged.filter((point) => isOwn(point, owner) && !held.has(point.name));
+  const own = candidatesOf(listing.points, owner, request);
   if (lost.length + retained(own, request.policy, new Map(), now).dropped.length === 0) return new Map();
   const use = await request.use(signal);
   if (use.undecided !== undefined) return new Map();
@@ -116,8 +109,7 @@ async function droppedOf(
 /** @param toRemove the reason for each removal, by point name */
 async function removeUnused(
   toRemove: ReadonlyMap<string, string>,
-  request: PruneRequest,
-  { log, remove }: Pick<PruneDeps, 'log' | 'remove'>,
+  { request, log, remove }: Pruning,
   signal: AbortSignal,
 ): Promise<Required<Pick<Pruned, 'removed' | 'problems'>>> {
   const removed: string[] = [];

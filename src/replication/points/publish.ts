@@ -4,7 +4,6 @@
  * which {@link collectHalfWritten} removes.
  */
 
-import { createHash } from 'node:crypto';
 import { mayDelete, type Permit } from '../../domain/executions/deletion/may-delete.ts';
 import type { PointManifest } from '../../domain/objects/point-format/point.ts';
 import type { RecoveryKey } from '../../domain/objects/point-format/recovery-key.ts';
@@ -14,7 +13,7 @@ import { emptyIfOversized } from '../../system/store/limits.ts';
 import { exists, type Store } from '../../system/store/store.ts';
 import type { PublishedPoint } from '../engine.ts';
 import { sha256 } from '../objects/digest.ts';
-import { type ArchivedObject, archiveChunks, writeArchive } from './archive.ts';
+import { type ArchivedObject, archiveChunks, digesting, writeArchive } from './archive.ts';
 import {
   archiveKey,
   backupFolder,
@@ -150,12 +149,14 @@ async function uploadArchive(
   }
   // The digest is known only after compression, so compress in advance only if it is likely to match.
   if (like !== undefined && haveSameVersions(draft, like)) {
-    const digest = await digestWhile(objects, async (chunks) => {
-      for await (const _ of chunks) signal.throwIfAborted();
-    });
+    const trial = digesting(archiveChunks(objects));
+    for await (const _ of trial.chunks) signal.throwIfAborted();
+    const digest = trial.digest();
     if (await copyIfSame(digest)) return digest;
   }
-  return digestWhile(objects, (chunks) => store.putStream(file, encryptChunks(chunks, key), signal));
+  const upload = digesting(archiveChunks(objects));
+  await store.putStream(file, encryptChunks(upload.chunks, key), signal);
+  return upload.digest();
 }
 
 function haveSameVersions({ objects }: Draft, like: PointManifest): boolean {
@@ -166,22 +167,4 @@ function haveSameVersions({ objects }: Draft, like: PointManifest): boolean {
       return earlier?.key === key && earlier.resourceVersion === resourceVersion;
     })
   );
-}
-
-/** Computes the digest of the archive while `consume` reads it to its end. */
-async function digestWhile(
-  objects: readonly ArchivedObject[],
-  consume: (chunks: AsyncIterable<Uint8Array>) => Promise<void>,
-): Promise<ArchiveDigest> {
-  const hash = createHash('sha256');
-  let bytes = 0;
-  async function* hashed(): AsyncGenerator<Uint8Array> {
-    for await (const chunk of archiveChunks(objects)) {
-      hash.update(chunk);
-      bytes += chunk.byteLength;
-      yield chunk;
-    }
-  }
-  await consume(hashed());
-  return { sha256: hash.digest('hex'), bytes };
 }

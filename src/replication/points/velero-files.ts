@@ -8,11 +8,12 @@ import { textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { FIELD_MANAGER, SCENARIO_LABEL, scenarioLabel } from '../../api/ownership.ts';
 import type { PointManifest } from '../../domain/objects/point-format/point.ts';
-import { backupKey, extraKey, VELERO_FORMAT_VERSION } from './layout.ts';
+import { keyText } from '../../system/kube/controller/reconciler.ts';
+import { backupKey, extraKey, logKey, VELERO_FORMAT_VERSION } from './layout.ts';
 import { jsonFile } from './record-file.ts';
 
 /** Velero deletes expired backups, but retention is Antipode's decision. Ten years outlasts any recovery point. */
-const LIFETIME_HOURS = 10 * 365 * 24;
+export const LIFETIME_HOURS = 10 * 365 * 24;
 
 /** Returns the files other than the archive by key, in the order in which they must be written. */
 export function veleroFiles(
@@ -21,10 +22,11 @@ export function veleroFiles(
   namespaces: readonly string[],
 ): ReadonlyMap<string, Uint8Array> {
   const { name } = manifest;
+  const log = `time="${manifest.finishedAt}" level=info msg="captured by Antipode: ${objects.length} objects of ${manifest.sourceRegion}"\n`;
   return new Map([
-    ...Object.entries(extraFiles(manifest, objects)).map(
-      ([file, body]) => [extraKey(name, file), body] as const,
-    ),
+    [extraKey(name, 'resource-list.json.gz'), gzipSync(JSON.stringify(resourceList(objects)))],
+    [logKey(name), gzipSync(log)],
+    [extraKey(name, 'results.gz'), gzipSync(JSON.stringify({ errors: {}, warnings: {} }))],
     [backupKey(name), jsonFile(backupResource(manifest, namespaces))],
   ]);
 }
@@ -70,25 +72,8 @@ export function isOurBackup(record: unknown): boolean {
   return textAt(record, 'metadata', 'labels', 'app.kubernetes.io/managed-by') === FIELD_MANAGER;
 }
 
-/** Builds the optional files, by the part of their key that follows `<name>-`. */
-function extraFiles(
-  manifest: PointManifest,
-  objects: readonly KubeObject[],
-): Readonly<Record<string, Uint8Array>> {
-  const line = `time="${manifest.finishedAt}" level=info msg="captured by Antipode: ${objects.length} objects of ${manifest.sourceRegion}"\n`;
-  return {
-    'resource-list.json.gz': gzipSync(JSON.stringify(resourceList(objects))),
-    'logs.gz': gzipSync(line),
-    'results.gz': gzipSync(JSON.stringify({ errors: {}, warnings: {} })),
-  };
-}
-
 function resourceList(objects: readonly KubeObject[]): Record<string, string[]> {
-  const list: Record<string, string[]> = {};
-  for (const { apiVersion, kind, metadata } of objects) {
-    const names = (list[`${apiVersion}/${kind}`] ??= []);
-    names.push(metadata.namespace === undefined ? metadata.name : `${metadata.namespace}/${metadata.name}`);
-  }
-  for (const names of Object.values(list)) names.sort();
-  return list;
+  const byKind = Map.groupBy(objects, ({ apiVersion, kind }) => `${apiVersion}/${kind}`);
+  const namesOf = (all: readonly KubeObject[]) => all.map(({ metadata }) => keyText(metadata)).toSorted();
+  return Object.fromEntries(byKind.entries().map(([kind, all]) => [kind, namesOf(all)]));
 }

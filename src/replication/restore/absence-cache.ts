@@ -5,6 +5,7 @@
  */
 
 import { type KubeObject, objectKey } from '../../api/object.ts';
+import { memoize } from '../../domain/base/memoize.ts';
 import { isStandby } from '../../domain/data/standby/annotation.ts';
 import type { Cluster, ResourceType } from '../../system/kube/cluster.ts';
 import { readsOnce } from '../../system/kube/shared-read.ts';
@@ -21,7 +22,6 @@ export class Presence {
   readonly #listOnce = readsOnce<readonly KubeObject[]>();
   /** The keys of objects that may exist whatever a list shows, because a create can take effect after it. */
   readonly #invalidated = new Set<string>();
-  #sizes: ReadonlyMap<string, number> | undefined;
 
   constructor(cluster: Cluster, point: OpenPoint) {
     this.#cluster = cluster;
@@ -37,7 +37,7 @@ export class Presence {
     // Cluster-scoped kinds can have very many unrelated objects, so they are never listed.
     if (namespace === undefined || isPvc(object)) return false;
     const group = groupOfKey(key);
-    if (!this.#names.has(group) && this.#size(group) < MIN_OBJECTS_TO_LIST) return false;
+    if (!this.#names.has(group) && (sizesIn(this.#point).get(group) ?? 0) < MIN_OBJECTS_TO_LIST) return false;
     if (!this.#names.has(group))
       await this.#listOnce(group, signal, (detached) => this.list(key, type, namespace, detached));
     return this.#names.get(group)?.has(name) === false && !this.#invalidated.has(key);
@@ -51,7 +51,8 @@ export class Presence {
     signal: AbortSignal,
   ): Promise<readonly KubeObject[]> {
     const { items } = await this.#cluster.list(type, { namespace }, signal);
-    this.#names.set(groupOfKey(key), this.#record(items));
+    for (const item of items) if (isStandby(item) && !isPvc(item)) this.#standby.set(objectKey(item), item);
+    this.#names.set(groupOfKey(key), new Set(items.map(({ metadata }) => metadata.name)));
     return items;
   }
 
@@ -74,17 +75,9 @@ export class Presence {
   invalidate(key: string): void {
     this.#invalidated.add(key);
   }
-
-  #record(items: readonly KubeObject[]): Set<string> {
-    for (const item of items) if (isStandby(item) && !isPvc(item)) this.#standby.set(objectKey(item), item);
-    return new Set(items.map(({ metadata }) => metadata.name));
-  }
-
-  #size(group: string): number {
-    this.#sizes ??= sizesOf(this.#point.manifest.objects.map(({ key }) => key));
-    return this.#sizes.get(group) ?? 0;
-  }
 }
+
+const sizesIn = memoize(({ manifest }: OpenPoint) => sizesOf(manifest.objects.map(({ key }) => key)));
 
 const isPvc = ({ kind }: KubeObject): boolean => kind === 'PersistentVolumeClaim';
 

@@ -13,57 +13,31 @@ import type { NotProvided } from '../volumes/methods/method.ts';
 /** An outcome that blocks the restore of an object. */
 export type RestoreBlocker = Exclude<ApplyOutcome, { kind: 'applied' }>;
 
-interface Classification {
-  readonly kind: 'blocked' | 'refused';
-  readonly remedy: string;
-}
-
-const DENIALS: Readonly<Record<NonNullable<KubeError['denial']>, Classification>> = {
-  access: { kind: 'refused', remedy: 'have that rule added, or exclude the object with resources.exclude' },
-  rbac: {
-    kind: 'refused',
-    remedy: "grant the operator's user the required RBAC permissions in that cluster",
-  },
-  quota: {
-    kind: 'blocked',
-    remedy: 'raise or remove the ResourceQuota, or free up the resources that it limits',
-  },
-  // Worth retrying, because the webhook's backend may still be starting.
-  admission: {
-    kind: 'blocked',
-    remedy:
-      'an admission policy or webhook in that cluster denies it: adjust or remove the policy or webhook',
-  },
+/** By the code of the error or, for Forbidden, by what has denied the request. */
+const REMEDIES: Readonly<
+  Record<NonNullable<KubeError['denial']> | Exclude<KubeErrorCode, 'Forbidden'>, string>
+> = {
+  access: 'have that rule added, or exclude the object with resources.exclude',
+  rbac: "grant the operator's user the required RBAC permissions in that cluster",
+  quota: 'raise or remove the ResourceQuota, or free up the resources that it limits',
+  admission:
+    'an admission policy or webhook in that cluster denies it: adjust or remove the policy or webhook',
+  NotFound: 'its namespace or kind no longer exists in that cluster: create it',
+  AlreadyExists: 'another controller keeps creating and deleting it: stop that controller',
+  Conflict: 'another controller is modifying it concurrently: stop that controller',
+  Invalid: 'that cluster rejects the object as captured: exclude it, or align the two clusters',
+  Unauthorized:
+    "renew the kubeconfig in the region's Secret, or the region's trust in the operator's identity",
+  UntrustedCertificate: "correct the kubeconfig in the region's Secret",
+  Gone: 'Antipode will retry',
+  TooManyRequests: 'that API server is overloaded; Antipode will retry',
+  Unavailable: 'that API server or one of its webhooks is failing; Antipode will retry',
+  Unreachable: 'that API server is unreachable; Antipode will retry',
+  Malformed: 'check that the address is a Kubernetes API server',
 };
 
-const CLASSIFICATIONS: Readonly<Record<Exclude<KubeError['code'], 'Forbidden'>, Classification>> = {
-  NotFound: { kind: 'blocked', remedy: 'its namespace or kind no longer exists in that cluster: create it' },
-  AlreadyExists: {
-    kind: 'blocked',
-    remedy: 'another controller keeps creating and deleting it: stop that controller',
-  },
-  Conflict: {
-    kind: 'blocked',
-    remedy: 'another controller is modifying it concurrently: stop that controller',
-  },
-  Invalid: {
-    kind: 'refused',
-    remedy: 'that cluster rejects the object as captured: exclude it, or align the two clusters',
-  },
-  Unauthorized: {
-    kind: 'blocked',
-    remedy: "renew the kubeconfig in the region's Secret, or the region's trust in the operator's identity",
-  },
-  UntrustedCertificate: { kind: 'blocked', remedy: "correct the kubeconfig in the region's Secret" },
-  Gone: { kind: 'blocked', remedy: 'Antipode will retry' },
-  TooManyRequests: { kind: 'blocked', remedy: 'that API server is overloaded; Antipode will retry' },
-  Unavailable: {
-    kind: 'blocked',
-    remedy: 'that API server or one of its webhooks is failing; Antipode will retry',
-  },
-  Unreachable: { kind: 'blocked', remedy: 'that API server is unreachable; Antipode will retry' },
-  Malformed: { kind: 'blocked', remedy: 'check that the address is a Kubernetes API server' },
-};
+/** All others are retried, even a denial by admission, because the webhook's backend may still be starting. */
+const PERMANENT: readonly (keyof typeof REMEDIES)[] = ['access', 'rbac', 'Invalid'];
 
 /** The LimitRanger admission plugin does not name itself, or the LimitRange. */
 const DENIED_BY_LIMIT_RANGE = /(usage|limit to request ratio) per (Pod|Container|PersistentVolumeClaim) is /;
@@ -72,11 +46,10 @@ const CORRECT_LIMIT_RANGE =
 
 /** @param key refKey of the object that was to be applied */
 export function blockerFromError(key: string, error: KubeError): RestoreBlocker {
-  const classification =
-    error.code === 'Forbidden' ? DENIALS[error.denial ?? 'rbac'] : CLASSIFICATIONS[error.code];
-  const { kind } = classification;
+  const reason = error.code === 'Forbidden' ? (error.denial ?? 'rbac') : error.code;
+  const kind = PERMANENT.includes(reason) ? 'refused' : 'blocked';
   const isLimited = error.denial === 'admission' && DENIED_BY_LIMIT_RANGE.test(error.message);
-  const remedy = isLimited ? CORRECT_LIMIT_RANGE : classification.remedy;
+  const remedy = isLimited ? CORRECT_LIMIT_RANGE : REMEDIES[reason];
   return {
     kind,
     key,
@@ -224,24 +197,9 @@ export function foreign(key: string, cluster: string, { owner, why }: ForeignDec
     const cause = `the existing object in ${cluster} is left untouched and ${why.cause}`;
     return blocker('foreign', key, cause, why.remedy);
   }
-  const cause = `it already exists in ${cluster} and ${describeOwner(owner)}; it is left untouched`;
-  return blocker('foreign', key, cause, remedyFor(owner, cluster));
-}
-
-function remedyFor(owner: ForeignOwner, cluster: string): string {
-  switch (owner.kind) {
-    case 'user':
-      return `${RELOCATE_REMEDY}, or delete the existing object if it is not needed`;
-    case 'deployer':
-      return `if it is this application's standby, set spec.gitOps.adopt: ${owner.adopt}; otherwise ${RELOCATE_REMEDY}`;
-    case 'unfenced':
-      return `install the chart in ${cluster} with bothWays=true, so that Antipode can replace it and retain its volume, or remove it from that region's manifests`;
-    case 'scenario':
-      return `${RELOCATE_REMEDY}. If a deleted or replaced scenario has left it and it is unused, delete it in ${cluster}`;
-    case 'controller':
-      break;
-  }
-  return RELOCATE_REMEDY;
+  const [state, remedy] = describeOwner(owner, cluster);
+  const cause = `it already exists in ${cluster} and ${state}; it is left untouched`;
+  return blocker('foreign', key, cause, remedy);
 }
 
 type ForeignDecision = Pick<Extract<Decision, { kind: 'foreign' }>, 'owner' | 'why'>;
@@ -249,20 +207,31 @@ type ForeignDecision = Pick<Extract<Decision, { kind: 'foreign' }>, 'owner' | 'w
 const RELOCATE_REMEDY =
   'restore into another namespace with namespaces in spec.replication.transforms, or exclude it with resources.exclude';
 
-function describeOwner(owner: ForeignOwner): string {
+function describeOwner(owner: ForeignOwner, cluster: string): readonly [state: string, remedy: string] {
   switch (owner.kind) {
     case 'scenario':
-      return `belongs to the scenario ${owner.name}`;
+      return [
+        `belongs to the scenario ${owner.name}`,
+        `${RELOCATE_REMEDY}. If a deleted or replaced scenario has left it and it is unused, delete it in ${cluster}`,
+      ];
     case 'controller':
-      return `was not created by Antipode, but by ${owner.name}`;
+      return [`was not created by Antipode, but by ${owner.name}`, RELOCATE_REMEDY];
     case 'deployer':
-      return `was not created by Antipode, but by the ${owner.name}`;
+      return [
+        `was not created by Antipode, but by the ${owner.name}`,
+        `if it is this application's standby, set spec.gitOps.adopt: ${owner.adopt}; otherwise ${RELOCATE_REMEDY}`,
+      ];
     case 'unfenced':
-      return 'may have data of its own';
+      return [
+        'may have data of its own',
+        `install the chart in ${cluster} with bothWays=true, so that Antipode can replace it and retain its volume, or remove it from that region's manifests`,
+      ];
     case 'user':
-      break;
+      return [
+        'was not created by Antipode',
+        `${RELOCATE_REMEDY}, or delete the existing object if it is not needed`,
+      ];
   }
-  return 'was not created by Antipode';
 }
 
 /** Errors that concern one object rather than the server or the network, so other objects may still succeed. */

@@ -20,12 +20,11 @@ import { KubeError } from '../../system/kube/errors.ts';
 import type { ApplyOutcome } from '../apply-outcome.ts';
 import { normalize } from '../objects/normalize.ts';
 import { dataElsewhere, pvcAlreadyExists, type RestoreBlocker, unchangeable } from './blockers.ts';
-import type { DesiredObject, RestoreContext } from './sessions.ts';
+import type { ObjectRestore, RestoreContext } from './sessions.ts';
 
 /** @param isNamed whether the object was requested by name. @throws KubeError */
 export async function restoreExisting(
-  { target: { cluster, owners } }: RestoreContext,
-  { key, captured, type }: DesiredObject,
+  { target: { cluster, owners }, key, captured, type }: ObjectRestore,
   existing: KubeObject,
   isNamed: boolean,
   signal: AbortSignal,

@@ -22,7 +22,7 @@ import {
   staleRecords,
 } from '../../domain/graph/gitops/helm-releases.ts';
 import { removeExactly, unlessForbidden } from '../../system/kube/requests.ts';
-import type { ApplyOutcome } from '../apply-outcome.ts';
+import { type ApplyOutcome, withNote } from '../apply-outcome.ts';
 import type { OpenPoint } from '../engine.ts';
 import type { DesiredObject, RestoreContext } from './sessions.ts';
 
@@ -58,10 +58,8 @@ export async function restoreHelmRecord(
   for (const record of staleRecords(live, incoming))
     if (!(await removeRecord(replay, desired, record, signal))) remaining.push(record.metadata.name);
   if (remaining.length === 0) return outcome;
-  return {
-    ...outcome,
-    note: `${outcome.note === undefined ? '' : `${outcome.note}; `}is the running release, but Helm will use another record that Antipode may not delete. In ${replay.target.cluster.name}, run: kubectl -n ${captured.metadata.namespace} delete ${desired.type.resource} ${remaining.join(' ')}`,
-  };
+  const note = `is the running release, but Helm will use another record that Antipode may not delete. In ${replay.target.cluster.name}, run: kubectl -n ${captured.metadata.namespace} delete ${desired.type.resource} ${remaining.join(' ')}`;
+  return withNote(outcome, note);
 }
 
 async function readHistory(

@@ -17,7 +17,7 @@ import { startVm } from '../../system/kube/start-vm.ts';
 import type { ApplyOutcome } from '../apply-outcome.ts';
 import { methodOf } from '../volumes/methods/methods.ts';
 import { awaited } from './blockers.ts';
-import type { DesiredObject, RestoreContext } from './sessions.ts';
+import type { ObjectRestore, RestoreContext } from './sessions.ts';
 
 /** Counted from the creation of the DataVolume. After that the PVC is created empty, like any other. */
 const IMPORTER_TIMEOUT = seconds(30);
@@ -31,8 +31,7 @@ export const isOwnedByDataVolume = (object: KubeObject): boolean =>
  * @throws KubeError
  */
 export async function awaitImporter(
-  { target: { cluster }, point, operatorTimers: timers }: RestoreContext,
-  { key, captured }: DesiredObject,
+  { target: { cluster }, point, operatorTimers: timers, key, captured }: ObjectRestore,
   existing: KubeObject | undefined,
   signal: AbortSignal,
 ): Promise<ApplyOutcome | undefined> {

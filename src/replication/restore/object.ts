@@ -21,25 +21,18 @@ import { KubeError } from '../../system/kube/errors.ts';
 import { findOne } from '../../system/kube/requests.ts';
 import { SERVICE_ACCOUNTS } from '../../system/kube/resource-types.ts';
 import { orError } from '../../system/runtime/deadline.ts';
-import type { ApplyOutcome } from '../apply-outcome.ts';
+import { type ApplyOutcome, withNote } from '../apply-outcome.ts';
 import { isBare, isWrittenByOperator } from '../objects/field-managers.ts';
 import { normalize } from '../objects/normalize.ts';
 import { isDefaultServiceAccount, isImposed } from '../objects/overwrite-rules.ts';
-import {
-  awaited,
-  foreign,
-  nameBeingDeleted,
-  OBJECT_REFUSALS,
-  type RestoreBlocker,
-  serviceAccountMissing,
-} from './blockers.ts';
+import { awaited, foreign, nameBeingDeleted, OBJECT_REFUSALS, serviceAccountMissing } from './blockers.ts';
 import { decideInTarget } from './decide-in-target.ts';
 import { avoidSecondDefault } from './default-class.ts';
 import { completeNamespace } from './existing-namespace.ts';
 import { isLeftover, restoreExisting, unreadableData } from './existing-object.ts';
 import { restoreHelmRecord, unlockedRelease } from './helm-records.ts';
 import { awaitImporter, isOwnedByDataVolume } from './kubevirt.ts';
-import type { DesiredObject, RestoreContext } from './sessions.ts';
+import type { ObjectRestore, RestoreContext } from './sessions.ts';
 import { complement, create, resume, takeOver, update } from './write.ts';
 
 /** The maximum number of attempts when the object appears between the lookup and the create. */
@@ -72,15 +65,18 @@ async function restoreOnce(
   const { target } = replay;
   const served = await target.serves(key, captured, signal);
   if (served.kind === 'obstacle') return served.obstacle;
-  const blocker = await checkServiceAccount(replay, key, captured, signal);
-  if (blocker !== undefined) return blocker;
+  // A token Secret's ServiceAccount is restored before it, unless it is the default one, which the cluster creates.
+  const [name, { namespace }] = [tokenServiceAccountOf(captured), captured.metadata];
+  const needsAccount = name !== undefined && namespace !== undefined;
+  if (needsAccount && (await target.cluster.get(SERVICE_ACCOUNTS, { namespace, name }, signal)) === undefined)
+    return serviceAccountMissing(key, name, target.cluster.name);
   const { type, apiVersion } = served;
   const { captured: adjusted, note } = await avoidSecondDefault(target.cluster, captured, type, signal);
   const unlocked = unlockedRelease(captured, replay.point);
   const wanted = unlocked?.record ?? adjusted;
   const desired = { key, captured: { ...wanted, apiVersion }, type, capturedAs: captured.apiVersion };
   const write = async (): Promise<ApplyOutcome> => {
-    const outcome = await reconcileObject(replay, desired, signal);
+    const outcome = await reconcileObject({ ...replay, ...desired }, signal);
     // An existing record may have been left as it is.
     const isUnlocked =
       unlocked !== undefined &&
@@ -95,13 +91,8 @@ async function restoreOnce(
 }
 
 /** @throws KubeError */
-async function reconcileObject(
-  replay: RestoreContext,
-  desired: DesiredObject,
-  signal: AbortSignal,
-): Promise<ApplyOutcome> {
-  const { target, point, scenario, options } = replay;
-  const { key, captured, type } = desired;
+async function reconcileObject(item: ObjectRestore, signal: AbortSignal): Promise<ApplyOutcome> {
+  const { target, point, scenario, options, key, captured, type } = item;
   const { overwrites } = options;
   // An operator may have created the object since the target was listed.
   const isOperatorManaged =
@@ -112,7 +103,7 @@ async function reconcileObject(
     (await target.presence.isAbsent(key, type, captured, signal))
   ) {
     // A rejection is inconclusive, because quotas and webhooks run before the API server detects that the object exists.
-    const outcome = await orError(create(replay, desired, signal), KubeError, signal);
+    const outcome = await orError(create(item, signal), KubeError, signal);
     if (!(outcome instanceof KubeError)) return outcome;
     if (!OBJECT_REFUSALS.has(outcome.code)) throw outcome;
   }
@@ -126,35 +117,35 @@ async function reconcileObject(
     isDefaultServiceAccount(existing) &&
     isBare(existing)
   )
-    return complement(replay, desired, existing, signal);
+    return complement(item, existing, signal);
   // An imposed object goes on to the ownership decision, which reports it.
   const mayReplace = existing === undefined || !isImposed(captured, existing, scenario, grantOf(cluster));
   if (overwrites !== undefined && (mayReplace || !overwrites.has(key))) {
     if (existing !== undefined && existing.metadata.deletionTimestamp === undefined)
-      return restoreExisting(replay, desired, existing, overwrites.has(key), signal);
+      return restoreExisting(item, existing, overwrites.has(key), signal);
     const unreadable = unreadableData(key, point.manifest, cluster.name);
-    if (unreadable !== undefined && !(await replay.volumes?.hasSurvivor(key, captured, signal)))
+    if (unreadable !== undefined && !(await item.volumes?.hasSurvivor(key, captured, signal)))
       return unreadable;
   }
-  if (existing !== undefined && mayReplace && isLeftover(replay, captured, existing))
+  if (existing !== undefined && mayReplace && isLeftover(item, captured, existing))
     return isWrittenByOperator(existing, point)
-      ? accept(replay, desired, { existing }, signal)
-      : takeOver(replay, desired, existing, signal);
-  const imported = await awaitImporter(replay, desired, existing, signal);
+      ? accept(item, { existing }, signal)
+      : takeOver(item, existing, signal);
+  const imported = await awaitImporter(item, existing, signal);
   if (imported !== undefined) return imported;
   const candidate = { captured, existing, type };
   const decision = await decideInTarget({ cluster, point, scenario }, key, candidate, signal);
   switch (decision.kind) {
     case 'create':
-      return (await awaitOperator(replay, key, captured, signal)) ?? createIn(replay, desired, signal);
+      return (await awaitOperator(item, signal)) ?? createIn(item, signal);
     case 'update':
-      return update(replay, desired, decision.existing, signal);
+      return update(item, decision.existing, signal);
     case 'adopt':
-      return takeOver(replay, desired, decision.existing, signal);
+      return takeOver(item, decision.existing, signal);
     case 'complement':
-      return complement(replay, desired, decision.existing, signal);
+      return complement(item, decision.existing, signal);
     case 'accept':
-      return accept(replay, desired, decision, signal);
+      return accept(item, decision, signal);
     case 'foreign':
       return foreign(key, cluster.name, decision);
     case 'being-deleted':
@@ -165,12 +156,11 @@ async function reconcileObject(
 
 /** @throws KubeError */
 async function accept(
-  { target, point, scenario }: RestoreContext,
-  desired: DesiredObject,
+  item: ObjectRestore,
   { existing, note }: { readonly existing: KubeObject; readonly note?: string },
   signal: AbortSignal,
 ): Promise<ApplyOutcome> {
-  const { captured } = desired;
+  const { target, point, scenario, captured } = item;
   target.owners.learn(existing);
   if (
     isStandby(existing) &&
@@ -178,51 +168,24 @@ async function accept(
     isOurs(existing, scenario) &&
     isWrittenByOperator(existing, point)
   )
-    return { kind: 'applied', object: await resume(target.cluster, desired, existing, signal) };
+    return { kind: 'applied', object: await resume(item, existing, signal) };
   if (captured.kind !== 'Namespace') return withNote({ kind: 'applied', object: existing }, note);
   const context = { cluster: target.cluster, point, scenario };
   const completed = await completeNamespace(context, captured, existing, { dryRun: false }, signal);
   return withNote({ kind: 'applied', object: completed.existing }, completed.note);
 }
 
-export function withNote(outcome: ApplyOutcome, note: string | undefined): ApplyOutcome {
-  if (outcome.kind !== 'applied' || note === undefined) return outcome;
-  return { ...outcome, note: outcome.note === undefined ? note : `${outcome.note}; ${note}` };
-}
-
-/**
- * Checks that a token Secret's ServiceAccount exists. It is restored before the Secret, unless it is the default one,
- * which the cluster creates.
- * @throws KubeError
- */
-async function checkServiceAccount(
-  { target: { cluster } }: RestoreContext,
-  key: string,
-  captured: KubeObject,
-  signal: AbortSignal,
-): Promise<RestoreBlocker | undefined> {
-  const name = tokenServiceAccountOf(captured);
-  const { namespace } = captured.metadata;
-  if (name === undefined || namespace === undefined) return undefined;
-  const account = await cluster.get(SERVICE_ACCOUNTS, { namespace, name }, signal);
-  return account === undefined ? serviceAccountMissing(key, name, cluster.name) : undefined;
-}
-
 /** @throws KubeError */
-async function createIn(
-  replay: RestoreContext,
-  desired: DesiredObject,
-  signal: AbortSignal,
-): Promise<ApplyOutcome> {
-  const { namespace } = desired.captured.metadata;
+async function createIn(item: ObjectRestore, signal: AbortSignal): Promise<ApplyOutcome> {
+  const { namespace } = item.captured.metadata;
   try {
-    return await create(replay, desired, signal);
+    return await create(item, signal);
   } catch (error) {
     if (signal.aborted || !(error instanceof KubeError) || namespace === undefined) throw error;
     if (error.code === 'AlreadyExists' || error.code === 'Invalid') throw error;
     // The server's error for a missing or terminating namespace names neither the namespace nor its finalizers.
-    const found = await replay.target.namespace(namespace, signal);
-    const obstacle = replay.target.namespaceBlocker(desired.key, namespace, found);
+    const found = await item.target.namespace(namespace, signal);
+    const obstacle = item.target.namespaceBlocker(item.key, namespace, found);
     if (obstacle === undefined) throw error;
     return obstacle;
   }
@@ -235,16 +198,12 @@ const ACTIVE_OPERATOR_TIMEOUT = seconds(30);
  * Waits for operators in the target to create the objects that they manage, and restores those objects if they do not.
  * The timeout depends on whether the operator shows any activity, so that a missing operator cannot keep the
  * application down.
- * @param captured an object that does not exist in the target
+ * @param item its object does not exist in the target
  * @returns undefined if it should be restored now
  * @throws KubeError
  */
-async function awaitOperator(
-  { target, point, operatorTimers: timers }: RestoreContext,
-  key: string,
-  captured: KubeObject,
-  signal: AbortSignal,
-): Promise<ApplyOutcome | undefined> {
+async function awaitOperator(item: ObjectRestore, signal: AbortSignal): Promise<ApplyOutcome | undefined> {
+  const { target, point, operatorTimers: timers, key, captured } = item;
   const ownerKey = owningCustomResource(captured, point);
   const owner = ownerKey === undefined ? undefined : parseRefKey(ownerKey);
   if (timers === undefined || ownerKey === undefined || owner === undefined) return undefined;

@@ -3,7 +3,7 @@
  * label and the digest of its desired state, and rewrites its owner references to the uids in the target.
  */
 
-import { fieldsAt, numberAt, textAt } from '../../api/fields.ts';
+import { fieldsAt, numberAt, pick, textAt } from '../../api/fields.ts';
 import type { KubeObject, OwnerReference } from '../../api/object.ts';
 import {
   DESIRED_DIGEST_ANNOTATION,
@@ -64,12 +64,7 @@ export function prepare(
 
 /** Preserves a PVC's data annotations, which may be the only remaining record of its data in the target. */
 export function withDataNotes(object: KubeObject, existing: KubeObject): KubeObject {
-  const noted = existing.metadata.annotations ?? {};
-  const notes = Object.fromEntries(
-    [DATA_ANNOTATION, NOT_MOVED_ANNOTATION].flatMap((name) =>
-      noted[name] === undefined ? [] : [[name, noted[name]]],
-    ),
-  );
+  const notes = pick(existing.metadata.annotations, [DATA_ANNOTATION, NOT_MOVED_ANNOTATION]);
   if (Object.keys(notes).length === 0) return object;
   const annotations = { ...object.metadata.annotations, ...notes };
   return { ...object, metadata: { ...object.metadata, annotations } };

@@ -65,7 +65,10 @@ async function settle(
     spec: { selector: { matchLabels: { app: 'old' } } },
   };
   const fields = ['spec.selector'];
-  const outcome = await deleteForRecreate({ replay, desired, existing, object: captured, fields }, signal);
+  const outcome = await deleteForRecreate(
+    { ...replay, ...desired, existing, object: captured, fields },
+    signal,
+  );
   return { outcome, removed };
 }
 
@@ -174,6 +177,6 @@ test('a deleted custom resource is recreated even if the CRD in the target drops
   const type = { ...typeOf('Queue'), group: 'example.com' };
   const desired = { key: 'Queue.example.com/shop/jobs', captured, type, capturedAs: captured.apiVersion };
 
-  expect(await takeOver(replay, desired, existing, signal)).toMatchObject({ kind: 'applied' });
+  expect(await takeOver({ ...replay, ...desired }, existing, signal)).toMatchObject({ kind: 'applied' });
   expect(live).toMatchObject({ spec: { mode: 'new' } });
 });

@@ -15,11 +15,9 @@ import type { ApplyOutcome } from '../apply-outcome.ts';
 import { normalize } from '../objects/normalize.ts';
 import { awaitingDeletion, blockerFromError, unchangeable } from './blockers.ts';
 import { offerChoices } from './offer-choices.ts';
-import type { DesiredObject, RestoreContext } from './sessions.ts';
+import type { ObjectRestore } from './sessions.ts';
 
-export interface Unchangeable {
-  readonly replay: RestoreContext;
-  readonly desired: DesiredObject;
+export interface Unchangeable extends ObjectRestore {
   /** The existing object, which Antipode owns. */
   readonly existing: KubeObject;
   /** The replacement. */
@@ -47,22 +45,21 @@ export async function deleteForRecreate(
   conflict: Unchangeable,
   signal: AbortSignal,
 ): Promise<ApplyOutcome | 'gone'> {
-  const { replay, desired, existing, fields } = conflict;
-  const { cluster } = replay.target;
-  const { key } = desired;
+  const { key, type, captured, existing, fields, recreating, options, log } = conflict;
+  const { cluster } = conflict.target;
   const reported = (remedy: string): ApplyOutcome => unchangeable(key, fields, cluster.name, remedy);
   if (NEVER_RECREATED.has(kindOf(existing)))
     return reported(
       `${existing.kind}s are never deleted and recreated, because their contents would be lost: change the existing one to match, or exclude it`,
     );
-  const deleted = replay.recreating.get(key)?.uid;
+  const deleted = recreating.get(key)?.uid;
   if (deleted !== undefined && deleted !== existing.metadata.uid)
     return reported(`it returned after it was deleted, so it is not deleted again: ${EXCLUDE_REMEDY}`);
-  if (replay.options.conflicts === 'Report')
+  if (options.conflicts === 'Report')
     return reported(
       `delete it there, or set spec.replication.conflicts to Recreate to have it deleted and recreated. If a controller or deployer would create it again, ${EXCLUDE_REMEDY}`,
     );
-  const propagation = propagationOf(existing, desired.captured);
+  const propagation = propagationOf(existing, captured);
   const pvc = propagation === 'Background' ? await pvcOwnedBy(cluster, existing, signal) : undefined;
   if (pvc !== undefined)
     return reported(
@@ -72,7 +69,20 @@ export async function deleteForRecreate(
   const dryRun = await orError(offerChoices(cluster, conflict.object, create, signal), KubeError, signal);
   // The API server runs all other checks before it detects the name conflict, so AlreadyExists is an acceptance.
   if (dryRun instanceof KubeError && dryRun.code !== 'AlreadyExists') return blockerFromError(key, dryRun);
-  return deleteExisting(conflict, propagation, signal);
+  const { uid } = existing.metadata;
+  if (uid === undefined) throw new KubeError('Malformed', `${key} has no uid`, { cluster: cluster.name });
+  const fieldList = fields.join(', ');
+  log.warn(
+    { object: key, cluster: cluster.name, fields, propagation },
+    'deleting an object to recreate it, because immutable fields differ',
+  );
+  const note = `was deleted and recreated in ${cluster.name}, because ${fieldList} cannot be changed`;
+  recreating.set(key, { uid, note });
+  await cluster.remove(type, existing.metadata, signal, { uid, propagation });
+  const remaining = await cluster.get(type, existing.metadata, signal);
+  return remaining === undefined || remaining.metadata.uid !== uid
+    ? 'gone'
+    : awaitingDeletion(key, remaining, cluster.name);
 }
 
 /**
@@ -97,28 +107,4 @@ async function pvcOwnedBy(
   const { items } = await cluster.list(PVCS, { namespace }, signal);
   const owned = items.find(({ metadata }) => metadata.ownerReferences?.some((owner) => owner.uid === uid));
   return owned?.metadata.name;
-}
-
-/** @throws KubeError */
-async function deleteExisting(
-  { replay, desired, existing, fields }: Unchangeable,
-  propagation: Propagation,
-  signal: AbortSignal,
-): Promise<ApplyOutcome | 'gone'> {
-  const { cluster } = replay.target;
-  const { key, type } = desired;
-  const { uid } = existing.metadata;
-  if (uid === undefined) throw new KubeError('Malformed', `${key} has no uid`, { cluster: cluster.name });
-  const fieldList = fields.join(', ');
-  replay.log.warn(
-    { object: key, cluster: cluster.name, fields, propagation },
-    'deleting an object to recreate it, because immutable fields differ',
-  );
-  const note = `was deleted and recreated in ${cluster.name}, because ${fieldList} cannot be changed`;
-  replay.recreating.set(key, { uid, note });
-  await cluster.remove(type, existing.metadata, signal, { uid, propagation });
-  const remaining = await cluster.get(type, existing.metadata, signal);
-  return remaining === undefined || remaining.metadata.uid !== uid
-    ? 'gone'
-    : awaitingDeletion(key, remaining, cluster.name);
 }

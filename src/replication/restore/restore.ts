@@ -5,6 +5,7 @@
 
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import { isOurs } from '../../api/ownership.ts';
+import { memoize } from '../../domain/base/memoize.ts';
 import {
   isIdentityPending,
   needsNoMark,
@@ -17,18 +18,23 @@ import { listOf } from '../../system/kube/requests.ts';
 import { PVCS } from '../../system/kube/resource-types.ts';
 import { orError } from '../../system/runtime/deadline.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';
-import type { ApplyOutcome } from '../apply-outcome.ts';
+import { type ApplyOutcome, withNote } from '../apply-outcome.ts';
 import { writePrerequisites } from '../objects/object-order.ts';
 import { applyStatus } from './apply-status.ts';
 import { blockerFromError, describeDeniedPermission, notServed, OBJECT_REFUSALS } from './blockers.ts';
 import { resumeIdleAutoscaler } from './idle-autoscaler.ts';
 import { startIfManual } from './kubevirt.ts';
-import { restoreObject, withNote } from './object.ts';
+import { restoreObject } from './object.ts';
 import type { RestoreContext } from './sessions.ts';
 import { transferEarly } from './transfer-fields.ts';
 
 /** Objects in progress per call: enough to saturate any cluster limit, and few enough to stop quickly. */
 const MAX_IN_PROGRESS = 64;
+
+const unitsIn = memoize(
+  ({ manifest }: RestoreContext['point']) =>
+    new Map(manifest.units.flatMap(({ id, objects }) => objects.map((key) => [key, id]))),
+);
 
 /** See Engine.restore. Errors from the target are returned as outcomes, not thrown. */
 export async function restoreObjects(
@@ -36,7 +42,7 @@ export async function restoreObjects(
   keys: readonly string[],
   signal: AbortSignal,
 ): Promise<readonly ApplyOutcome[]> {
-  const waits = writePrerequisites(keys, replay.point, (key) => replay.target.unitOf(key));
+  const waits = writePrerequisites(keys, replay.point, (key) => unitsIn(replay.point).get(key));
   const started = new Map<string, Promise<ApplyOutcome | undefined>>();
   let isStopped = false;
   const restore = async (key: string): Promise<ApplyOutcome | undefined> => {

@@ -91,3 +91,6 @@ export interface DesiredObject {
   /** The apiVersion in the point. */
   readonly capturedAs: string;
 }
+
+/** The restore of one object. */
+export type ObjectRestore = RestoreContext & DesiredObject;

@@ -13,10 +13,11 @@ import {
   refKey,
 } from '../../api/object.ts';
 import { scenarioOf } from '../../api/ownership.ts';
+import { memoize } from '../../domain/base/memoize.ts';
 import { isCustom, kindOf } from '../../domain/objects/kinds.ts';
 import type { Cluster, ResourceType } from '../../system/kube/cluster.ts';
-import type { Key } from '../../system/kube/controller/reconciler.ts';
 import { CRDS, NAMESPACES } from '../../system/kube/resource-types.ts';
+import { readsOnce } from '../../system/kube/shared-read.ts';
 import type { OpenPoint } from '../engine.ts';
 import { crdKeysByKind } from '../objects/crds.ts';
 import { Presence } from './absence-cache.ts';
@@ -39,7 +40,6 @@ class Owners {
   readonly #point: OpenPoint;
   /** By refKey of the owner. */
   readonly #uids = new Map<string, Promise<string | undefined>>();
-  #earlyDependents: ReadonlyMap<string, readonly string[]> | undefined;
 
   constructor(cluster: Cluster, point: OpenPoint) {
     this.#cluster = cluster;
@@ -62,8 +62,7 @@ class Owners {
 
   /** Returns the keys of this owner's dependents that precede it in the restore order. */
   ownedBefore(key: string): readonly string[] {
-    this.#earlyDependents ??= earlyDependentsByOwner(this.#point);
-    return this.#earlyDependents.get(key) ?? [];
+    return earlyDependentsByOwner(this.#point).get(key) ?? [];
   }
 
   /** Whether the owner comes after the object in the restore order. */
@@ -85,10 +84,7 @@ class Owners {
     const cached = this.#uids.get(id);
     const uid = cached === undefined ? undefined : await cached;
     // An owner that was missing earlier may exist by now.
-    return uid ?? this.#fetchUid(id, type, key, signal);
-  }
-
-  #fetchUid(id: string, type: ResourceType, key: Key, signal: AbortSignal): Promise<string | undefined> {
+    if (uid !== undefined) return uid;
     const pending = this.#cluster.get(type, key, signal).then((found) =>
       // Ignore a terminating owner, because its dependents would be garbage-collected with it.
       found?.metadata.deletionTimestamp === undefined ? found?.metadata.uid : undefined,
@@ -99,7 +95,7 @@ class Owners {
   }
 }
 
-function earlyDependentsByOwner(point: OpenPoint): ReadonlyMap<string, readonly string[]> {
+const earlyDependentsByOwner = memoize((point: OpenPoint): ReadonlyMap<string, readonly string[]> => {
   const order = point.manifest.units.flatMap(({ objects }) => objects);
   const position = new Map(order.map((key, index) => [key, index]));
   const dependents = new Map<string, string[]>();
@@ -111,7 +107,14 @@ function earlyDependentsByOwner(point: OpenPoint): ReadonlyMap<string, readonly 
     }
   }
   return dependents;
-}
+});
+
+const crdsIn = memoize((point: OpenPoint) =>
+  crdKeysByKind(
+    point.manifest.objects.map(({ key }) => key),
+    point,
+  ),
+);
 
 export type Served =
   /** `apiVersion` is the version to write. It differs from the captured one only if the two are interchangeable. */
@@ -124,9 +127,7 @@ export class Target {
   readonly presence: Presence;
   readonly #point: OpenPoint;
   readonly #types = new Map<string, Promise<ServedType>>();
-  readonly #definitions = new Map<string, Promise<boolean>>();
-  #defined: ReadonlyMap<string, string> | undefined;
-  #units: ReadonlyMap<string, string> | undefined;
+  readonly #definitions = readsOnce<boolean>();
 
   constructor(cluster: Cluster, point: OpenPoint) {
     this.cluster = cluster;
@@ -147,34 +148,18 @@ export class Target {
     return { kind: 'obstacle', obstacle: this.defines(object) ? notServedYet(key, what, name) : unserved };
   }
 
-  /** The unit of an object of the point. */
-  unitOf(key: string): string | undefined {
-    this.#units ??= new Map(
-      this.#point.manifest.units.flatMap(({ id, objects }) => objects.map((member) => [member, id])),
-    );
-    return this.#units.get(key);
-  }
-
   /** Whether the target has a CRD for this kind that no recovery installed. @throws KubeError */
   hasOwnCrd({ resource, group }: ResourceType, signal: AbortSignal): Promise<boolean> {
     const name = `${resource}.${group}`;
-    const cached = this.#definitions.get(name);
-    if (cached !== undefined) return cached;
-    const pending = this.cluster
-      .get(CRDS, { name }, signal)
-      .then((found) => found !== undefined && scenarioOf(found) === undefined);
-    this.#definitions.set(name, pending);
-    pending.catch(() => this.#definitions.delete(name));
-    return pending;
+    return this.#definitions(name, signal, async () => {
+      const found = await this.cluster.get(CRDS, { name }, signal);
+      return found !== undefined && scenarioOf(found) === undefined;
+    });
   }
 
   /** Whether the point contains the CRD for the object's kind. */
   defines(object: KubeObject): boolean {
-    this.#defined ??= crdKeysByKind(
-      this.#point.manifest.objects.map(({ key }) => key),
-      this.#point,
-    );
-    return this.#defined.has(kindOf(object));
+    return crdsIn(this.#point).has(kindOf(object));
   }
 
   /** Not cached. @throws KubeError */
@@ -226,20 +211,11 @@ async function servedType(cluster: Cluster, object: KubeObject, signal: AbortSig
   const other = await cluster.typeFor({ group, kind }, signal);
   if (other === undefined) return { kind: 'not-at-all' };
   const otherVersion = group === '' ? other.version : `${group}/${other.version}`;
-  return isCustom(group) && (await differsByNameOnly(cluster, object, other, signal))
-    ? { kind: 'served', type: other, apiVersion: otherVersion }
-    : { kind: 'otherwise', apiVersion: otherVersion };
-}
-
-async function differsByNameOnly(
-  cluster: Cluster,
-  { apiVersion }: KubeObject,
-  { group, resource }: ResourceType,
-  signal: AbortSignal,
-): Promise<boolean> {
-  const crd = await cluster.get(CRDS, { name: `${resource}.${group}` }, signal);
-  if (crd === undefined) return false;
+  const name = `${other.resource}.${group}`;
+  const crd = isCustom(group) ? await cluster.get(CRDS, { name }, signal) : undefined;
   const version = apiVersion.slice(group.length + 1);
   const isKnown = arrayAt(crd, 'spec', 'versions').some((candidate) => textAt(candidate, 'name') === version);
-  return isKnown && (textAt(crd, 'spec', 'conversion', 'strategy') ?? 'None') === 'None';
+  return isKnown && (textAt(crd, 'spec', 'conversion', 'strategy') ?? 'None') === 'None'
+    ? { kind: 'served', type: other, apiVersion: otherVersion }
+    : { kind: 'otherwise', apiVersion: otherVersion };
 }

@@ -40,52 +40,47 @@ import {
 } from './prepare.ts';
 import { deleteForRecreate } from './recreate.ts';
 import { skipMissedRuns } from './run-once.ts';
-import type { DesiredObject, RestoreContext } from './sessions.ts';
+import type { DesiredObject, ObjectRestore } from './sessions.ts';
 import { STANDBY_DIGEST_ANNOTATION } from './standby/desired.ts';
 import type { Target } from './target.ts';
 
 /** @throws KubeError with code AlreadyExists if the object has appeared since the lookup */
-export async function create(
-  replay: RestoreContext,
-  desired: DesiredObject,
-  signal: AbortSignal,
-): Promise<ApplyOutcome> {
+export async function create(item: ObjectRestore, signal: AbortSignal): Promise<ApplyOutcome> {
   // Refusing the replacement of an object that was just deleted would leave the target without either.
-  const isReplacement = replay.recreating.has(desired.key);
-  const pruned = isReplacement ? undefined : await checkPrunedFields(replay.target, desired, signal);
+  const isReplacement = item.recreating.has(item.key);
+  const pruned = isReplacement ? undefined : await checkPrunedFields(item.target, item, signal);
   if (pruned !== undefined) return pruned;
-  const plan = await prepared(replay, desired, undefined, signal);
+  const plan = await prepared(item, undefined, signal);
   const missing = await plan.provide?.(signal);
-  if (missing !== undefined) return notProvided(desired.key, missing);
-  replay.target.presence.invalidate(desired.key);
-  const { cluster } = replay.target;
+  if (missing !== undefined) return notProvided(item.key, missing);
+  item.target.presence.invalidate(item.key);
+  const { cluster } = item.target;
   const created = await offerChoices(cluster, plan.object, (one) => cluster.create(one, signal), signal);
-  const outcome = applied(replay, desired, created, plan);
-  replay.recreating.delete(desired.key);
+  const outcome = applied(item, created, plan);
+  item.recreating.delete(item.key);
   return outcome;
 }
 
 /** Updates an owned object, but only if its desired state has changed. @throws KubeError */
 export async function update(
-  replay: RestoreContext,
-  desired: DesiredObject,
+  item: ObjectRestore,
   existing: KubeObject,
   signal: AbortSignal,
 ): Promise<ApplyOutcome> {
-  const { cluster } = replay.target;
-  const plan = await prepared(replay, desired, existing, signal);
+  const { cluster } = item.target;
+  const plan = await prepared(item, existing, signal);
   const missing = await plan.provide?.(signal);
-  if (missing !== undefined) return notProvided(desired.key, missing);
+  if (missing !== undefined) return notProvided(item.key, missing);
   if (isAsDesired(existing, plan.object)) {
-    const owned = await withOwners(replay.target, desired.type, existing, plan.object, signal);
-    return applied(replay, desired, owned, plan);
+    const owned = await withOwners(item, existing, plan.object, signal);
+    return applied(item, owned, plan);
   }
-  await ownByApply(replay.target, desired.type, existing, signal, desired.captured);
+  await ownByApply(item.target, item.type, existing, signal, item.captured);
   const object = withDataNotes(withLiveReplicas(plan.object, existing), existing);
   const apply = (candidate: KubeObject): Promise<KubeObject> =>
     cluster.apply(boundTo(candidate, existing), { fieldManager: FIELD_MANAGER, force: true }, signal);
   const write = (): Promise<KubeObject> => offerChoices(cluster, object, apply, signal);
-  return overwrite({ replay, desired, existing, plan }, write, signal);
+  return overwrite(item, { existing, plan }, write, signal);
 }
 
 /**
@@ -94,27 +89,26 @@ export async function update(
  * @throws KubeError
  */
 export async function takeOver(
-  replay: RestoreContext,
-  desired: DesiredObject,
+  item: ObjectRestore,
   existing: KubeObject,
   signal: AbortSignal,
 ): Promise<ApplyOutcome> {
-  const { target, scenario } = replay;
+  const { target, scenario } = item;
   const patch = (body: object): Promise<KubeObject> =>
-    target.cluster.mergePatch(desired.type, existing.metadata, body, signal);
+    target.cluster.mergePatch(item.type, existing.metadata, body, signal);
   if (existing.kind === 'PersistentVolumeClaim') {
-    const object = await labelAsOurs(target.cluster, desired.type, existing, scenario, signal);
+    const object = await labelAsOurs(target.cluster, item.type, existing, scenario, signal);
     target.owners.learn(object);
     return { kind: 'applied', object };
   }
-  const plan = await prepared(replay, desired, existing, signal);
+  const plan = await prepared(item, existing, signal);
   const write = async (): Promise<KubeObject> => {
     const replace = (candidate: KubeObject): Promise<KubeObject> => patch(takeOverPatch(candidate, existing));
     const patched = await offerChoices(target.cluster, plan.object, replace, signal);
-    const labelled = await labelAsOurs(target.cluster, desired.type, patched, scenario, signal);
-    return withOwners(target, desired.type, labelled, plan.object, signal);
+    const labelled = await labelAsOurs(target.cluster, item.type, patched, scenario, signal);
+    return withOwners(item, labelled, plan.object, signal);
   };
-  return overwrite({ replay, desired, existing, plan }, write, signal);
+  return overwrite(item, { existing, plan }, write, signal);
 }
 
 /** Gives an object the scenario's label, even if it has a copy of it. @throws KubeError */
@@ -142,8 +136,7 @@ export async function labelAsOurs(
  * keeps its spec, or its Pods would be replaced twice. @throws KubeError
  */
 export function resume(
-  cluster: Cluster,
-  { captured, type }: DesiredObject,
+  { target: { cluster }, captured, type }: ObjectRestore,
   existing: KubeObject,
   signal: AbortSignal,
 ): Promise<KubeObject> {
@@ -163,36 +156,26 @@ export function resume(
   return cluster.mergePatch(type, existing.metadata, { ...patch, metadata }, signal);
 }
 
-interface Overwriting {
-  readonly replay: RestoreContext;
-  readonly desired: DesiredObject;
-  readonly existing: KubeObject;
-  readonly plan: Prepared & Partial<PreparedPvc>;
-}
-
 /** Runs a write to an existing object, and recreates the object if allowed and necessary. @throws KubeError */
 async function overwrite(
-  { replay, desired, existing, plan }: Overwriting,
+  item: ObjectRestore,
+  { existing, plan }: { readonly existing: KubeObject; readonly plan: Prepared & Partial<PreparedPvc> },
   write: () => Promise<KubeObject>,
   signal: AbortSignal,
 ): Promise<ApplyOutcome> {
-  await skipMissedRuns(replay.target.cluster, existing, plan.object, signal);
+  await skipMissedRuns(item.target.cluster, existing, plan.object, signal);
   try {
-    return applied(replay, desired, await write(), plan);
+    return applied(item, await write(), plan);
   } catch (error) {
     if (signal.aborted || !(error instanceof KubeError) || error.unchangeable.length === 0) throw error;
     const fields = error.unchangeable;
-    const outcome = await deleteForRecreate(
-      { replay, desired, existing, object: plan.object, fields },
-      signal,
-    );
-    return outcome === 'gone' ? create(replay, desired, signal) : outcome;
+    const outcome = await deleteForRecreate({ ...item, existing, object: plan.object, fields }, signal);
+    return outcome === 'gone' ? create(item, signal) : outcome;
   }
 }
 
 async function prepared(
-  { target, scenario, point, volumes }: RestoreContext,
-  { key, captured }: DesiredObject,
+  { target, scenario, point, volumes, key, captured }: ObjectRestore,
   existing: KubeObject | undefined,
   signal: AbortSignal,
 ): Promise<Prepared & Partial<PreparedPvc>> {
@@ -237,8 +220,7 @@ export async function ownByApply(
  * @throws KubeError
  */
 async function withOwners(
-  { cluster }: Target,
-  type: ResourceType,
+  { target: { cluster }, type }: ObjectRestore,
   existing: KubeObject,
   wanted: KubeObject,
   signal: AbortSignal,
@@ -255,15 +237,14 @@ async function withOwners(
 
 /** Adds the source's fields to a cluster-created object, without taking ownership of it. @throws KubeError */
 export async function complement(
-  replay: RestoreContext,
-  desired: DesiredObject,
+  item: ObjectRestore,
   existing: KubeObject,
   signal: AbortSignal,
 ): Promise<ApplyOutcome> {
-  const { cluster } = replay.target;
-  const wanted = boundTo(normalizeWithoutOwners(desired.captured), existing);
+  const { cluster } = item.target;
+  const wanted = boundTo(normalizeWithoutOwners(item.captured), existing);
   const changed = await orError(cluster.apply(wanted, { fieldManager: FIELD_MANAGER }, signal), KubeError);
-  if (!(changed instanceof KubeError)) return applied(replay, desired, changed, { lostOwners: [] });
+  if (!(changed instanceof KubeError)) return applied(item, changed, { lostOwners: [] });
   if (changed.code !== 'Conflict') throw changed;
   return {
     kind: 'applied',
@@ -279,8 +260,7 @@ function boundTo(object: KubeObject, existing: KubeObject): KubeObject {
 
 /** Builds the outcome for an object that is now in the target, with any notes for the report. */
 function applied(
-  { target, recreating }: RestoreContext,
-  { key, captured, capturedAs }: DesiredObject,
+  { target, recreating, key, captured, capturedAs }: ObjectRestore,
   object: KubeObject,
   { lostOwners, note }: Pick<Prepared, 'lostOwners'> & Pick<PreparedPvc, 'note'>,
 ): ApplyOutcome {
@@ -297,9 +277,7 @@ function applied(
     dropped && `${dropped.message}: ${dropped.remedy}`,
     note,
   ].filter((text) => text !== undefined);
-  return notes.length === 0
-    ? { kind: 'applied', object }
-    : { kind: 'applied', object, note: notes.join('; ') };
+  return { kind: 'applied', object, ...(notes.length > 0 && { note: notes.join('; ') }) };
 }
 
 function withoutOwners({ kind, metadata }: KubeObject, lost: readonly OwnerReference[]): string {

@@ -25,7 +25,6 @@ import { KubeError } from '../../system/kube/errors.ts';
 import type { Size } from '../../system/memory/object-size.ts';
 import type { Log } from '../../system/runtime/log.ts';
 import {
-  type Coverage,
   caughtUpAt,
   checkHistory,
   contentOf,
@@ -345,9 +344,8 @@ function isTooSoonToWiden(
 }
 
 /** Whether the watch is forbidden or unsupported, as opposed to failing temporarily. */
-function isRefusal(error: KubeError | undefined): boolean {
-  return error?.code === 'Forbidden' || error?.code === 'NotFound' || error?.status === 405;
-}
+const isRefusal = (error: KubeError | undefined): boolean =>
+  error?.code === 'Forbidden' || error?.code === 'NotFound' || error?.status === 405;
 
 function isPersistentlyDenied(
   { deniedSince, clock }: State,
@@ -384,7 +382,10 @@ function refuse(state: State, id: string, { informer }: MirroredKind): void {
 
 /** Returns the combined coverage that all scenarios need, by kind. */
 function wantedOf(leases: ReadonlyMap<string, Lease>) {
-  const wanted = new Map<string, { readonly type: ResourceType; readonly coverage: MutableCoverage }>();
+  const wanted = new Map<
+    string,
+    { readonly type: ResourceType; readonly coverage: ReturnType<typeof emptyCoverage> }
+  >();
   for (const { parts } of leases.values()) {
     for (const { type, namespace, name } of parts.values()) {
       const known = wanted.getOrInsertComputed(idOf(type), () => ({ type, coverage: emptyCoverage() }));
@@ -396,13 +397,7 @@ function wantedOf(leases: ReadonlyMap<string, Lease>) {
   return wanted;
 }
 
-interface MutableCoverage extends Coverage {
-  readonly namespaces: Set<string>;
-  readonly names: Set<string>;
-  everything: boolean;
-}
-
-const emptyCoverage = (): MutableCoverage => ({ namespaces: new Set(), names: new Set(), everything: false });
+const emptyCoverage = () => ({ namespaces: new Set<string>(), names: new Set<string>(), everything: false });
 
 function stopAll({ kinds, next }: State): void {
   for (const kind of [...kinds.values(), ...next.values()]) kind.stop();

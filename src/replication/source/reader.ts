@@ -46,13 +46,7 @@ function listOptions(namespace: string | undefined) {
     : { namespace, transform: compactObject };
 }
 
-/** @throws KubeError */
-async function kindsOf(source: Cluster, signal: AbortSignal): Promise<Kinds> {
-  await checkStarted(source, signal);
-  return discoverKinds(source, signal);
-}
-
-/** Like {@link kindsOf}, for a server that is known to have started. @throws KubeError */
+/** Call {@link checkStarted} first. @throws KubeError */
 export async function discoverKinds(source: Cluster, signal: AbortSignal): Promise<Kinds> {
   const failed: FailedApi[] = [];
   const all = await source.discover(signal, { refresh: true, onFailed: (api) => failed.push(api) });
@@ -134,8 +128,9 @@ export async function directReader(
   signal: AbortSignal,
   budget?: SizeBudget,
 ): Promise<SourceReader> {
+  await checkStarted(source, signal);
   return {
-    kinds: await kindsOf(source, signal),
+    kinds: await discoverKinds(source, signal),
     grant: grantOf(source),
     list: (type, namespace, listSignal) => listFrom(source, type, namespace, listSignal, budget),
     get: async (type, key, getSignal) => {

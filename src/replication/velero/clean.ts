@@ -74,16 +74,17 @@ const orProblem = <T>(work: Promise<T>, signal: AbortSignal): Promise<T | string
 /**
  * Requests the deletion of the scenario's finished backups that have no point, which failed or killed captures leave.
  * @param isNeeded true for a backup that a running capture uses, or for a listed point whose manifest may reappear
- * @returns names of all backups of the scenario that the source has
+ * Then removes unpublished files. Without the source, those that Velero is still writing cannot be told from leftovers.
+ * @returns the store's errors for the files that remain
  * @throws KubeError, VeleroProblem, StoreError
  */
 async function removeOrphans(
-  scenario: ScenarioIdentity,
+  scenario: Owner,
   source: Cluster,
   isNeeded: (name: string) => boolean,
   deps: VeleroDeps,
   signal: AbortSignal,
-): Promise<ReadonlySet<string>> {
+): Promise<readonly string[]> {
   const type = await veleroType(source, 'Backup', signal);
   const { namespace } = deps.settings;
   const labelSelector = selectorFor(scenario, 'Point');
@@ -96,7 +97,12 @@ async function removeOrphans(
       deps.log.info({ backup: name, cluster: source.name }, 'deleting an orphaned backup');
     await requestDeletion(name, scenario, source, deps, signal);
   }
-  return new Set(items.map(({ metadata }) => metadata.name));
+  const { store, clock, log } = deps;
+  const isKept = (name: string) => isNeeded(name) || items.some(({ metadata }) => metadata.name === name);
+  const { removed, problems } = await collectHalfWritten(store, scenario, isKept, clock.now(), signal);
+  if (removed.length > 0)
+    log.info({ backups: removed, store: store.location }, 'removed unpublished backups');
+  return problems;
 }
 
 /**
@@ -230,7 +236,7 @@ export async function prune(
   const source = sourceOf(deps, scenario);
   const listed = new Set(request.listed.map(({ name }) => name));
   const isNeeded = (name: string) => deps.busy.has(name) || listed.has(name);
-  const problems = source && (await orProblem(collect(deps, owner, source, isNeeded, signal), signal));
+  const problems = source && (await orProblem(removeOrphans(owner, source, isNeeded, deps, signal), signal));
   for (const problem of [problems ?? []].flat())
     log.warn({ problem }, 'failed to clean up after captures, will retry later');
   const survey = await surveyWithHolds(deps, scenario, signal);
@@ -238,7 +244,7 @@ export async function prune(
   const archived = request.listed.filter(({ name }) => survey.damaged.every((point) => point.name !== name));
   const missing = await missingPoints(archived, survey, scenario, store, signal);
   const remove = (permit: Permit<string>) => removePoint(permit, scenario, source, deps, signal);
-  return pruneSurveyed(survey, owner, request, { log, now: clock.now(), remove, missing }, signal);
+  return pruneSurveyed({ listing: survey, owner, request, log, now: clock.now(), remove, missing }, signal);
 }
 
 /** Returns the source cluster, or undefined while it is unavailable. */
@@ -258,23 +264,6 @@ export async function removeOne(
     return false;
   await removePoint(permit, scenario, sourceOf(deps, scenario), deps, signal);
   return true;
-}
-
-/** Needs the source cluster: without it, files that Velero is still writing cannot be told from leftovers. */
-async function collect(
-  deps: VeleroDeps,
-  scenario: Owner,
-  source: Cluster,
-  isNeeded: (name: string) => boolean,
-  signal: AbortSignal,
-): Promise<readonly string[]> {
-  const { store, clock, log } = deps;
-  const known = await removeOrphans(scenario, source, isNeeded, deps, signal);
-  const isKept = (name: string) => known.has(name) || isNeeded(name);
-  const { removed, problems } = await collectHalfWritten(store, scenario, isKept, clock.now(), signal);
-  if (removed.length > 0)
-    log.info({ backups: removed, store: store.location }, 'removed unpublished backups');
-  return problems;
 }
 
 /** See Engine.collectGarbage. In the source, Velero deletes everything with the backup when {@link prune} asks. */

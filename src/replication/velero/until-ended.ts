@@ -88,16 +88,15 @@ const pollInterval = (elapsed: Millis): Millis =>
   millis(Math.min(MIN_POLL_INTERVAL + elapsed / 2, MAX_POLL_INTERVAL));
 
 /** Fails early, because Velero waits hours for a missing data mover. @throws VeleroProblem 'Silent', KubeError */
-async function failIfMoverIdle(
-  { cluster, type, namespace, name }: Followed,
-  stage: Stage,
-  signal: AbortSignal,
-): Promise<void> {
+async function failIfMoverIdle(followed: Followed, stage: Stage, signal: AbortSignal): Promise<void> {
   if (stage.kind !== 'running' || stage.part !== 'volumes') return;
-  const kind = type.kind === 'Restore' ? 'Restore' : 'Backup';
-  const idle = await describeTransfers({ kind, namespace, name }, 'idle', cluster, signal);
+  const idle = await describeTransfers(followed, 'idle', signal);
+  const { cluster, type, namespace, name } = followed;
   if (idle !== undefined)
-    throw new VeleroProblem('Silent', `${kind} ${namespace}/${name} in ${cluster.name} is waiting: ${idle}`);
+    throw new VeleroProblem(
+      'Silent',
+      `${type.kind} ${namespace}/${name} in ${cluster.name} is waiting: ${idle}`,
+    );
 }
 
 function timeoutProblem({ cluster, type, namespace, name }: Followed, stage: Stage): VeleroProblem {
@@ -123,12 +122,6 @@ interface Transfer {
   readonly ownerLabel: string | undefined;
 }
 
-export interface TransferOwner {
-  readonly kind: 'Backup' | 'Restore';
-  readonly namespace: string;
-  readonly name: string;
-}
-
 /**
  * Reads the DataUploads or DataDownloads of a Backup or Restore. A data mover is a separate program, and Velero waits
  * for it for hours without reporting anything. This module finds the pending PVCs and detects an idle mover.
@@ -138,12 +131,16 @@ export interface TransferOwner {
  * @throws KubeError
  */
 export async function describeTransfers(
-  owner: TransferOwner,
+  owner: Followed,
   which: 'all' | 'idle',
-  cluster: Cluster,
   signal: AbortSignal,
 ): Promise<string | undefined> {
-  const all = await listTransfers(owner, cluster, signal);
+  const [{ cluster, namespace }, { kind }] = [owner, owner.type];
+  const transferKind = kind === 'Backup' ? 'DataUpload' : 'DataDownload';
+  const type = await cluster.typeFor({ group: GROUP, kind: transferKind }, signal);
+  // The transfer continues even if RBAC does not allow listing these objects.
+  const listed = type && (await unlessForbidden(cluster.list(type, { namespace }, signal), undefined));
+  const all = listed?.items.map((object) => toTransfer(object, kind)) ?? [];
   const pending = all.filter(
     ({ ownerLabel, state }) => ownerLabel === labelValue(owner.name) && state !== 'ended',
   );
@@ -162,22 +159,7 @@ const describeState = (state: Transfer['state'], mover: string): string =>
     ? `has not been picked up by the data mover ${mover}: check that it is running`
     : `is being transferred by the data mover ${mover}`;
 
-async function listTransfers(
-  { kind, namespace }: TransferOwner,
-  cluster: Cluster,
-  signal: AbortSignal,
-): Promise<readonly Transfer[]> {
-  const type = await cluster.typeFor(
-    { group: GROUP, kind: kind === 'Backup' ? 'DataUpload' : 'DataDownload' },
-    signal,
-  );
-  if (type === undefined) return [];
-  // The transfer continues even if RBAC does not allow listing these objects.
-  const { items } = await unlessForbidden(cluster.list(type, { namespace }, signal), { items: [] });
-  return items.map((object) => toTransfer(object, kind));
-}
-
-function toTransfer(object: KubeObject, kind: TransferOwner['kind']): Transfer {
+function toTransfer(object: KubeObject, kind: string): Transfer {
   const [namespace, name] =
     kind === 'Backup'
       ? [textAt(object, 'spec', 'sourceNamespace'), textAt(object, 'spec', 'sourcePVC')]

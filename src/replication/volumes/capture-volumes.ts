@@ -190,7 +190,7 @@ async function waitFor(
   { groups, singles }: RequestedSnapshots,
   signal: AbortSignal,
 ) {
-  const { wanted, point, creator, regions, since, timeout, limits, clock, spec } = capture;
+  const { wanted, creator, regions, since, timeout, limits, clock, spec } = capture;
   const transfers = capture.mover.transfers;
   const keys = wanted.map(({ claim }) => objectKey(claim));
   const awaited = milestone === 'ready' ? keys : [];
@@ -201,7 +201,7 @@ async function waitFor(
       for (const key of awaited) transfers.report(creator.owner, transferOf(key));
     const [grouped, single] = await Promise.all([
       readGroupSnapshots(groups, regions.source, readSignal),
-      readSnapshots(singles, point, creator, regions.source, readSignal),
+      readSnapshots(singles, capture, readSignal),
     ]);
     const snapshots = new Map([...grouped, ...single]);
     capture.databases.unlock('snapshots', (claim) => {
@@ -225,7 +225,7 @@ async function waitFor(
 }
 
 async function settle(cut: CaptureRun, signal: AbortSignal): Promise<Settled> {
-  const { point, creator, regions, spec, facts, trials, requested } = cut;
+  const { regions, spec, facts, trials, requested } = cut;
   const { reached, problems, waited } = await waitFor('ready', cut, requested, signal);
 
   const taken = await readSnapshotDetails(reached, regions.source, signal);
@@ -236,8 +236,8 @@ async function settle(cut: CaptureRun, signal: AbortSignal): Promise<Settled> {
   );
   if (mustAbandon(capture)) return incomplete(capture.failed);
   const withPurpose = withGroupPurpose(taken.values(), requested.groups);
-  await retainContents(withPurpose, point, creator, regions.source, signal);
-  await protectGroups(requested.groups, point, creator, regions.source, signal);
+  await retainContents(withPurpose, cut, regions.source, signal);
+  await protectGroups(requested.groups, cut, signal);
   const pair = regionPairOf(spec, regions);
   const byHandle = capture.wanted.filter(
     ({ claim }) => capture.choices.get(objectKey(claim))?.choice.kind === 'snapshot',

@@ -3,7 +3,7 @@
  * data. Keeping the volume itself needs no snapshots, so it works with any storage.
  */
 
-import { arrayAt, textAt } from '../../api/fields.ts';
+import { textAt } from '../../api/fields.ts';
 import { isPresent, type KubeObject } from '../../api/object.ts';
 import { boundedName, KEPT_LABEL, scenarioLabel } from '../../api/ownership.ts';
 import type { RetainedVolume } from '../../api/v1alpha1/dr-scenario-volumes.ts';
@@ -20,6 +20,7 @@ import {
   reclaimPolicyOf,
   retainedData,
 } from '../../domain/executions/deletion/may-delete.ts';
+import { claimNamesOf } from '../../domain/objects/pod-template.ts';
 import { hasTerminated } from '../../domain/objects/status.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { removeExactly } from '../../system/kube/requests.ts';
@@ -141,10 +142,7 @@ export async function freePvc(
   const { metadata } = pvc;
   const users = pods.filter(
     (pod) =>
-      pod.metadata.namespace === metadata.namespace &&
-      arrayAt(pod, 'spec', 'volumes').some(
-        (volume) => textAt(volume, 'persistentVolumeClaim', 'claimName') === metadata.name,
-      ),
+      pod.metadata.namespace === metadata.namespace && claimNamesOf(pod['spec']).includes(metadata.name),
   );
   const running = users.find((pod) => !hasTerminated(pod));
   if (running !== undefined || users.length === 0) return running;

@@ -1,13 +1,11 @@
 /** Reads a region's nodes and storage pools, to admit snapshots and mover Pods. */
 
-import type { Millis, Tick } from '../../domain/base/time.ts';
-import { between, seconds } from '../../domain/base/time.ts';
+import { between, seconds, type Tick } from '../../domain/base/time.ts';
 import type { RegionCapacity } from '../../domain/data/mover/admission.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { sharedClient } from '../../system/kube/confined-cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
-import type { KindName } from '../../system/kube/requests.ts';
-import { listOf } from '../../system/kube/requests.ts';
+import { type KindName, listOf } from '../../system/kube/requests.ts';
 import { NODES } from '../../system/kube/resource-types.ts';
 import { describeError } from '../../system/runtime/log.ts';
 import { CSI_NODE } from './kinds.ts';
@@ -27,36 +25,28 @@ type Place = Pick<MoverAccess, 'mover' | 'region'>;
 
 /** Whatever cannot be read keeps its last known value. @throws the signal's reason */
 export const capacityOf = (
-  place: Place,
-  signal: AbortSignal,
-  maxAge: Millis = MAX_AGE,
-): Promise<RegionCapacity> =>
-  place.mover.slots.run({ key: `capacity ${place.region.name}`, limit: 1 }, signal, () =>
-    readCapacity(place, maxAge, signal),
-  );
-
-async function readCapacity(
   { mover, region }: Place,
-  maxAge: Millis,
   signal: AbortSignal,
-): Promise<RegionCapacity> {
-  const shared = sharedClient(region);
-  const last = readings.get(shared);
-  if (last !== undefined && between(last.at, mover.clock.tick()) < maxAge) return last;
-  const read = (kind: KindName, field: keyof RegionCapacity) =>
-    listOf(shared, kind, {}, signal).catch((error: unknown) => {
-      if (signal.aborted || !(error instanceof KubeError)) throw error;
-      mover.log.warn(
-        { cluster: region.name, error: describeError(error) },
-        'copies are admitted by the last known capacity',
-      );
-      return (last ?? UNKNOWN)[field];
-    });
-  const [nodes, csiNodes, pools] = await Promise.all([
-    read(NODES, 'nodes'),
-    read(CSI_NODE, 'csiNodes'),
-    read(POOL, 'pools'),
-  ]);
-  readings.set(shared, { nodes, csiNodes, pools, at: mover.clock.tick() });
-  return { nodes, csiNodes, pools };
-}
+  maxAge = MAX_AGE,
+): Promise<RegionCapacity> =>
+  mover.slots.run({ key: `capacity ${region.name}`, limit: 1 }, signal, async () => {
+    const shared = sharedClient(region);
+    const last = readings.get(shared);
+    if (last !== undefined && between(last.at, mover.clock.tick()) < maxAge) return last;
+    const read = (kind: KindName, field: keyof RegionCapacity) =>
+      listOf(shared, kind, {}, signal).catch((error: unknown) => {
+        if (signal.aborted || !(error instanceof KubeError)) throw error;
+        mover.log.warn(
+          { cluster: region.name, error: describeError(error) },
+          'copies are admitted by the last known capacity',
+        );
+        return (last ?? UNKNOWN)[field];
+      });
+    const [nodes, csiNodes, pools] = await Promise.all([
+      read(NODES, 'nodes'),
+      read(CSI_NODE, 'csiNodes'),
+      read(POOL, 'pools'),
+    ]);
+    readings.set(shared, { nodes, csiNodes, pools, at: mover.clock.tick() });
+    return { nodes, csiNodes, pools };
+  });

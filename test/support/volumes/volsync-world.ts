@@ -87,8 +87,8 @@ export async function sync(
   };
   const claims = [{ claim, reason: '', drivers: { source: 'csi.example.com', recovery: 'csi.example.com' } }];
   const both = { source: world.source.cluster, recovery: world.recovery.cluster };
-  const request = { point, claims, spec, regions: both, creator, clock, timeout: minutes(5) };
-  return (await prepareSyncs(request, signal))?.start(signal);
+  const request = { ...both, point, spec, creator, clock, timeout: minutes(5), since: clock.tick() };
+  return (await prepareSyncs(claims, request, signal)).start(signal);
 }
 
 /** Simulates VolSync finishing a sync. */

@@ -1,7 +1,7 @@
 /** Copies the Secrets and ConfigMaps that a cloned Cluster needs, and keeps them current. */
 import { isDeepStrictEqual } from 'node:util';
 import { type Fields, fieldsAt, textAt } from '../../../api/fields.ts';
-import type { KubeObject, ObjectRef } from '../../../api/object.ts';
+import type { KubeObject, ObjectMeta, ObjectRef } from '../../../api/object.ts';
 import { SCENARIO_LABEL, scenarioLabel } from '../../../api/ownership.ts';
 import { REPLICATOR_LABEL } from '../../../api/v1alpha1/dr-scenario-replicators.ts';
 import { linkName } from '../../../domain/data/cloudnative-pg/manifests.ts';
@@ -12,14 +12,18 @@ import { CONFIG_MAPS, SECRETS } from '../../../system/kube/resource-types.ts';
 import type { Subject } from '../replicator.ts';
 import type { Site } from './site.ts';
 
+/** The two Clusters of a copy. */
+export interface Route {
+  readonly from: Site;
+  readonly to: Site;
+  readonly subject: Subject;
+}
+
 /** An object that was not created by Antipode or the Cluster is left as it is. @throws KubeError */
 async function write(
   type: ResourceType,
-  name: string,
-  content: Fields,
-  labels: Readonly<Record<string, string>>,
-  to: Site,
-  subject: Subject,
+  { name, labels, ...content }: Fields & Required<Pick<ObjectMeta, 'name' | 'labels'>>,
+  { to, subject }: Route,
   signal: AbortSignal,
 ): Promise<void> {
   const key = { namespace: to.namespace, name };
@@ -54,9 +58,7 @@ function readdressed(data: Fields, from: Site, to: Site): Fields {
  */
 export async function copyReferences(
   references: readonly Pick<ObjectRef, 'kind' | 'name'>[],
-  from: Site,
-  to: Site,
-  subject: Subject,
+  { from, to, subject }: Route,
   signal: AbortSignal,
   owner = subject.scenario,
 ): Promise<void> {
@@ -73,7 +75,7 @@ export async function copyReferences(
     const labels = isGenerated
       ? { [REPLICATOR_LABEL]: subject.name, 'cnpg.io/reload': '' }
       : { [SCENARIO_LABEL]: scenarioLabel(owner) };
-    await write(type, name, content, labels, to, subject, signal);
+    await write(type, { name, labels, ...content }, { from, to, subject }, signal);
   }
 }
 
@@ -84,11 +86,10 @@ export async function copyReferences(
  */
 export async function copyCertificates(
   cluster: KubeObject,
-  from: Site,
-  to: Site,
-  subject: Subject,
+  route: Route,
   signal: AbortSignal,
 ): Promise<boolean> {
+  const { from, to, subject } = route;
   const read = async (field: string): Promise<Fields | undefined> => {
     const name = textAt(cluster, 'status', 'certificates', field);
     return name === undefined
@@ -99,6 +100,6 @@ export async function copyCertificates(
   if (client === undefined || authority === undefined) return false;
   const data = { 'tls.crt': client['tls.crt'], 'tls.key': client['tls.key'], 'ca.crt': authority['ca.crt'] };
   const labels = { [REPLICATOR_LABEL]: subject.name, 'cnpg.io/reload': '' };
-  await write(SECRETS, linkName(to.name), { data }, labels, to, subject, signal);
+  await write(SECRETS, { name: linkName(to.name), labels, data }, route, signal);
   return true;
 }

@@ -28,16 +28,12 @@ import { objectDigest } from '../../objects/digest.ts';
 import { omit } from '../../objects/editing.ts';
 import { managedFieldsEntries } from '../../objects/managed-fields.ts';
 import { describeFailure, limitedTransforms, transformForRecovery } from '../../points/transformed-point.ts';
-import type { Subject } from '../replicator.ts';
-import { copyCertificates, copyReferences } from './credentials.ts';
+import { copyCertificates, copyReferences, type Route } from './credentials.ts';
 import { describeLeftover, forgetRetired, retiredCluster } from './rebuild.ts';
 import type { Site } from './site.ts';
 
-export interface Pair {
-  readonly from: Site;
-  readonly to: Site;
+export interface Pair extends Route {
   readonly settings: CloudNativePGSpec;
-  readonly subject: Subject;
 }
 
 /** On a replica that Antipode has built: the digest of the primary's settings that it has. */
@@ -68,8 +64,7 @@ export async function createReplica(
   if (isLinkable(primary)) {
     const peerAddress = await addressOf('source', pair, signal);
     if (peerAddress === undefined) return describeNoAddress(from);
-    if (!(await copyCertificates(primary, from, to, subject, signal)))
-      return `${from.title} has no certificates yet`;
+    if (!(await copyCertificates(primary, pair, signal))) return `${from.title} has no certificates yet`;
     const link = linkFields(replica, followerLink(pair, primary, peerAddress));
     replica = { ...replica, spec: { ...fieldsAt(replica, 'spec'), ...link } };
   }
@@ -100,7 +95,7 @@ async function copyPrerequisites(
   signal: AbortSignal,
 ): Promise<string | undefined> {
   const { from, to, subject } = pair;
-  await copyReferences(clusterReferences(primary), from, to, subject, signal);
+  await copyReferences(clusterReferences(primary), pair, signal);
   for (const name of objectStoreNames(primary)) {
     const type = await to.api().typeFor(OBJECT_STORE, signal);
     if (type === undefined)
@@ -110,7 +105,7 @@ async function copyPrerequisites(
     const store = forRecovery(original, `ObjectStore ${from.namespace}/${name}`, pair);
     if (typeof store === 'string') return store;
     const secrets = objectStoreSecrets(store).map((secret) => ({ kind: 'Secret', name: secret }));
-    await copyReferences(secrets, from, to, subject, signal);
+    await copyReferences(secrets, pair, signal);
     const metadata = {
       namespace: to.namespace,
       name,
@@ -189,8 +184,8 @@ export async function maintainPair(
   if (source === undefined || recovery === undefined)
     return describeNoAddress(source === undefined ? from : to);
   const copied = await Promise.all([
-    copyCertificates(primary, from, to, subject, signal),
-    copyCertificates(replica, to, from, subject, signal),
+    copyCertificates(primary, pair, signal),
+    copyCertificates(replica, { from: to, to: from, subject }, signal),
   ]);
   if (copied.includes(false)) return 'CloudNativePG has not issued the certificates yet';
   // The link and the settings would name an ObjectStore that the replica lacks.

@@ -72,8 +72,9 @@ async function cloneForTest(
   const wanted = testClone(replica, namespace);
   const opening = cloneOpening(replica, namespace, await apiServers(to.api(), signal));
   await createIfAbsent(opening, to.api(), signal);
-  await copyReferences(clusterReferences(wanted), to, site, subject, signal, drTestIdentity(drTestId));
-  if (!(await copyCertificates(replica, to, site, subject, signal)))
+  const route = { from: to, to: site, subject };
+  await copyReferences(clusterReferences(wanted), route, signal, drTestIdentity(drTestId));
+  if (!(await copyCertificates(replica, route, signal)))
     return waiting(`${to.title} has no certificates yet`);
   await createIfAbsent(wanted, to.api(), signal);
   return waiting(`cloning ${to.title}`);

@@ -4,7 +4,7 @@
  */
 
 import { arrayAt, textAt } from '../../../api/fields.ts';
-import { type KubeObject, type ObjectRef, parseRefKey, refKey } from '../../../api/object.ts';
+import { type KubeObject, type ObjectRef, refKey } from '../../../api/object.ts';
 import { classesOf, type NeededClass } from '../../../domain/executions/feasibility/feasibility-classes.ts';
 import { kindOf } from '../../../domain/objects/kinds.ts';
 import type { PodGroup } from '../../../domain/objects/point-format/pod-record.ts';
@@ -14,11 +14,13 @@ import type { Cluster, ObjectList } from '../../../system/kube/cluster.ts';
 import { findOne } from '../../../system/kube/requests.ts';
 import { NODES, STORAGE_CLASSES } from '../../../system/kube/resource-types.ts';
 import type { OpenPoint } from '../../engine.ts';
+import { storageClassesIn } from '../../volumes/place/volume-preflight.ts';
 
 export class ClassesOfTarget {
   readonly #cluster: Cluster;
   readonly #point: OpenPoint;
   readonly #known = new Map<string, Promise<boolean>>();
+  #nodes: Promise<ObjectList> | undefined;
 
   constructor(cluster: Cluster, point: OpenPoint) {
     this.#cluster = cluster;
@@ -51,18 +53,7 @@ export class ClassesOfTarget {
   async #willExist(needed: NeededClass, signal: AbortSignal): Promise<boolean> {
     if (needed.kind === 'named')
       return this.#point.object(refKey(needed.ref)) !== undefined || this.has(needed.ref, signal);
-    return this.#pointHasDefault() || this.#targetHasDefault(signal);
-  }
-
-  #pointHasDefault(): boolean {
-    return this.#point.manifest.objects.some(({ key }) => {
-      if (parseRefKey(key)?.kind !== 'StorageClass') return false;
-      const object = this.#point.object(key);
-      return object !== undefined && isDefaultStorageClass(object);
-    });
-  }
-
-  #targetHasDefault(signal: AbortSignal): Promise<boolean> {
+    if (storageClassesIn(this.#point).some(isDefaultStorageClass)) return true;
     return this.#known.getOrInsertComputed('the default StorageClass', async () =>
       (await this.#cluster.list(STORAGE_CLASSES, {}, signal)).items.some(isDefaultStorageClass),
     );
@@ -81,24 +72,12 @@ export class ClassesOfTarget {
       remedy: `create the ${kind} ${name} there, or add the source's ${kind} to the selection`,
     };
   }
-}
 
-type Labels = Readonly<Record<string, string>>;
-
-/**
- * Checks that a restored StorageClass can provision volumes in the target. The API server accepts a class that allows
- * only the source's zones, but its PVCs would stay Pending forever.
- */
-export class NodesOfTarget {
-  readonly #cluster: Cluster;
-  #nodes: Promise<ObjectList> | undefined;
-
-  constructor(cluster: Cluster) {
-    this.#cluster = cluster;
-  }
-
-  /** Returns one finding if no node matches the StorageClass's allowed topologies. @throws KubeError */
-  async findings(key: string, object: KubeObject, signal: AbortSignal): Promise<readonly Finding[]> {
+  /**
+   * Returns one finding if no node matches a StorageClass's allowed topologies. The API server accepts a class that
+   * allows only the source's zones, but its PVCs would stay Pending forever. @throws KubeError
+   */
+  async topologyFindings(key: string, object: KubeObject, signal: AbortSignal): Promise<readonly Finding[]> {
     const topologies = arrayAt(object, 'allowedTopologies');
     if (kindOf(object) !== 'StorageClass.storage.k8s.io' || topologies.length === 0) return [];
     this.#nodes ??= this.#cluster.list(NODES, {}, signal);
@@ -119,7 +98,7 @@ export class NodesOfTarget {
 }
 
 /** Whether all expressions of a term match (k8s.io/api core/v1 TopologySelectorTerm). */
-function allows(term: unknown, labels: Labels): boolean {
+function allows(term: unknown, labels: Readonly<Record<string, string>>): boolean {
   return arrayAt(term, 'matchLabelExpressions').every((expression) =>
     arrayAt(expression, 'values').includes(labels[textAt(expression, 'key') ?? '']),
   );

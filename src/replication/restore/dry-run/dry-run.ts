@@ -4,6 +4,7 @@
  */
 
 import { type KubeObject, objectKey } from '../../../api/object.ts';
+import { uniqueBy } from '../../../domain/base/alike.ts';
 import { between } from '../../../domain/base/time.ts';
 import type { Finding } from '../../../domain/records/scenario/feasibility-finding.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
@@ -35,7 +36,15 @@ export async function dryRunPoint(
   const startedAt = clock.tick();
   const keys = point.manifest.units.flatMap(({ objects }) => objects);
   const runner = new ObjectDryRunner(point, scenario, target, budget);
-  let progress = before ?? emptyProgress(keys.length);
+  const total = keys.length;
+  let progress: DryRunProgress = before ?? {
+    done: 0,
+    total,
+    accepted: 0,
+    unchecked: new Map(),
+    findings: [],
+    added: [],
+  };
   do {
     signal.throwIfAborted();
     const batch = keys.slice(progress.done, progress.done + BATCH_SIZE);
@@ -44,8 +53,8 @@ export async function dryRunPoint(
   } while (progress.done < progress.total && between(startedAt, clock.tick()) < time);
   const { namespaces, accepted, denial } = runner.standIns;
   if (denial !== undefined) progress = { standInDenial: denial, ...progress };
-  const standIns = byKey([...(progress.standIns ?? []), ...namespaces]);
-  const quotas = byKey([...(progress.quotas ?? []), ...runner.quotas]);
+  const standIns = uniqueBy([...(progress.standIns ?? []), ...namespaces], objectKey);
+  const quotas = uniqueBy([...(progress.quotas ?? []), ...runner.quotas], objectKey);
   const acceptances = new Map([...(progress.acceptances ?? []), ...accepted]);
   if (progress.done < progress.total) return { ...progress, standIns, quotas, acceptances };
   const remove = (standIn: KubeObject) => removeStandIn(sharedClient(target), standIn, signal);
@@ -55,19 +64,6 @@ export async function dryRunPoint(
   const kept = warnings.length > 0 ? new Map() : acceptances;
   return { ...progress, standIns: [], quotas, notes, acceptances: kept };
 }
-
-const byKey = (objects: readonly KubeObject[]): readonly KubeObject[] => [
-  ...new Map(objects.map((object) => [objectKey(object), object])).values(),
-];
-
-const emptyProgress = (total: number): DryRunProgress => ({
-  done: 0,
-  total,
-  accepted: 0,
-  unchecked: new Map(),
-  findings: [],
-  added: [],
-});
 
 function add(before: DryRunProgress, answers: readonly ObjectDryRunResult[]): DryRunProgress {
   const unchecked = new Map(before.unchecked);
@@ -97,6 +93,5 @@ function add(before: DryRunProgress, answers: readonly ObjectDryRunResult[]): Dr
 
 /** Removes duplicates, such as the same unusable namespace reported for many objects. */
 function distinct(findings: readonly Finding[]): readonly Finding[] {
-  const byText = new Map(findings.map((finding) => [`${finding.object} ${finding.message}`, finding]));
-  return [...byText.values()].slice(0, MAX_FINDINGS);
+  return uniqueBy(findings, ({ object, message }) => `${object} ${message}`).slice(0, MAX_FINDINGS);
 }

@@ -2,6 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import { SCENARIO_LABEL } from '../../../api/ownership.ts';
+import { uniqueBy } from '../../../domain/base/alike.ts';
 import { NAME_LABEL } from '../../../domain/executions/feasibility/stand-in-limits.ts';
 import { LIMIT_RANGES, NAMESPACES, RESOURCE_QUOTAS } from '../../../system/kube/resource-types.ts';
 import { withoutKeys } from '../../objects/editing.ts';
@@ -50,11 +51,7 @@ export async function pendingRules(
     POLICY_TYPES.map((type) => cluster.list(type, { namespace: name }, signal)),
   );
   const policies = [...lists.flatMap(({ items }) => items), ...written];
-  return {
-    namespace,
-    written,
-    policies: [...new Map(policies.map((one) => [objectKey(one), one])).values()],
-  };
+  return { namespace, written, policies: uniqueBy(policies, objectKey) };
 }
 
 async function restoredNamespace(

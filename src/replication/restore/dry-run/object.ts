@@ -7,6 +7,7 @@ import { definedFields } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { FIELD_MANAGER } from '../../../api/ownership.ts';
 import { firstFew } from '../../../domain/base/first-few.ts';
+import { tick } from '../../../domain/base/time.ts';
 import { operatorPods, startsPods } from '../../../domain/executions/feasibility/capacity-demand.ts';
 import { NO_CRD } from '../../../domain/executions/feasibility/feasibility.ts';
 import { ACTIVATION_FIELDS } from '../../../domain/graph/gitops/adoption.ts';
@@ -23,18 +24,19 @@ import { normalizeWithoutOwners } from '../../objects/normalize.ts';
 import { contentDifferences } from '../../objects/shared-objects.ts';
 import type { ScenarioIdentity } from '../../scenario.ts';
 import { asBound, withSourceOf } from '../../volumes/place/pre-bind.ts';
-import { VolumePreflight } from '../../volumes/place/volume-preflight.ts';
+import { checkVolume } from '../../volumes/place/volume-preflight.ts';
+import { type SharedLists, sharedLists } from '../../volumes/verify/shared-lists.ts';
 import { foreign, nameBeingDeleted, type RestoreBlocker } from '../blockers.ts';
 import { type DecisionContext, decideInTarget, type RestoreCandidate } from '../decide-in-target.ts';
 import { avoidSecondDefault } from '../default-class.ts';
 import { completeNamespace } from '../existing-namespace.ts';
 import { expectedChanges } from '../expected-changes.ts';
 import { offerChoices } from '../offer-choices.ts';
-import { prepare } from '../prepare.ts';
+import { prepare, type ResolvedOwner } from '../prepare.ts';
 import { type Served, Target } from '../target.ts';
 import { checkPrunedFields } from '../write.ts';
 import { type DryRunAnswer, explain, NOT_IN_POINT, notChecked, type ObjectDryRunResult } from './answer.ts';
-import { ClassesOfTarget, NodesOfTarget } from './classes.ts';
+import { ClassesOfTarget } from './classes.ts';
 import { type NamespaceRules, pendingRules } from './namespace-rules.ts';
 import { neededOf, podFor, podOf, withoutMissing } from './pod.ts';
 import { StandIns } from './stand-in.ts';
@@ -53,8 +55,7 @@ export class ObjectDryRunner {
   readonly #target: Target;
   readonly #cluster: Cluster;
   readonly #classes: ClassesOfTarget;
-  readonly #nodes: NodesOfTarget;
-  readonly #volumes: VolumePreflight;
+  readonly #lists: SharedLists;
   readonly #served = new Map<string, Promise<Served>>();
   readonly #namespaces = new Map<string, Promise<DryRunAnswer | Place>>();
   readonly #entries: ReadonlyMap<string, PointObject>;
@@ -70,8 +71,8 @@ export class ObjectDryRunner {
     this.#cluster = cluster;
     this.#target = new Target(cluster, point);
     this.#classes = new ClassesOfTarget(cluster, point);
-    this.#nodes = new NodesOfTarget(cluster);
-    this.#volumes = new VolumePreflight(cluster, point);
+    // The frozen clock caches every list for the whole check.
+    this.#lists = sharedLists(cluster, { tick: () => tick(0) });
   }
 
   /** @throws KubeError if the target cannot be queried */
@@ -79,13 +80,14 @@ export class ObjectDryRunner {
     const captured = this.#point.object(key);
     if (captured === undefined)
       return { key, verdict: { kind: 'not-rehearsed', why: NOT_IN_POINT }, findings: [], notes: [] };
-    const volume = await this.#volumes.check(key, captured, signal);
+    const site = { point: this.#point, target: this.#cluster, lists: this.#lists };
+    const volume = await checkVolume(key, captured, site, signal);
     const missingDependencies = [
       ...volume.findings,
       ...(volume.needsClass
         ? await this.#classes.findings(key, captured, operatorPods(captured, this.#entries.get(key)), signal)
         : []),
-      ...(await this.#nodes.findings(key, captured, signal)),
+      ...(await this.#classes.topologyFindings(key, captured, signal)),
     ];
     const answer = await this.#object(key, captured, signal);
     if (answer.kind === 'obstacle') {
@@ -113,7 +115,10 @@ export class ObjectDryRunner {
 
   /** @throws KubeError */
   async #object(key: string, captured: KubeObject, signal: AbortSignal): Promise<DryRunAnswer> {
-    const served = await this.#serves(key, captured, signal);
+    // Each unserved kind makes the client repeat API discovery.
+    const served = await this.#served.getOrInsertComputed(`${captured.apiVersion} ${captured.kind}`, () =>
+      this.#target.serves(key, captured, signal),
+    );
     if (served.kind === 'obstacle') return this.#target.defines(captured) ? notChecked(NO_CRD) : served;
     const place = await this.#namespace(captured.metadata.namespace, signal);
     if (place.kind !== 'usable') return place;
@@ -153,12 +158,7 @@ export class ObjectDryRunner {
     rules: NamespaceRules,
     signal: AbortSignal,
   ): Promise<DryRunAnswer> {
-    const prepared = prepare(
-      { ...captured, apiVersion },
-      [],
-      this.#context.scenario,
-      this.#point.manifest,
-    ).object;
+    const prepared = this.#prepared({ ...captured, apiVersion }, []);
     const object = captured.kind === 'Pod' ? await this.#admissible(prepared, true, signal) : prepared;
     const inspect = async (moved: KubeObject): Promise<DryRunAnswer | undefined> => {
       const obstacle = await checkPrunedFields(this.#target, { key, captured: moved, type }, signal);
@@ -168,11 +168,8 @@ export class ObjectDryRunner {
     return answer.kind === 'accepted' ? { ...answer, newAs: type.resource } : answer;
   }
 
-  /** Cached per kind, because each unserved kind makes the client repeat API discovery. */
-  #serves(key: string, captured: KubeObject, signal: AbortSignal): Promise<Served> {
-    return this.#served.getOrInsertComputed(`${captured.apiVersion} ${captured.kind}`, () =>
-      this.#target.serves(key, captured, signal),
-    );
+  #prepared(captured: KubeObject, owners: readonly ResolvedOwner[]): KubeObject {
+    return prepare(captured, owners, this.#context.scenario, this.#point.manifest).object;
   }
 
   /** @throws KubeError */
@@ -206,12 +203,9 @@ export class ObjectDryRunner {
           ? await checkPrunedFields(this.#target, { key, captured, type }, signal)
           : undefined;
         if (pruned !== undefined) return { kind: 'obstacle', obstacle: pruned };
-        const owners = await this.#target.owners.of(captured, signal);
-        const prepared = prepare(captured, owners, this.#context.scenario, this.#point.manifest);
-        const object =
-          existing?.kind === 'PersistentVolumeClaim'
-            ? withSourceOf(asBound(prepared.object, existing), existing)
-            : prepared.object;
+        const prepared = this.#prepared(captured, await this.#target.owners.of(captured, signal));
+        const isPvc = existing?.kind === 'PersistentVolumeClaim';
+        const object = isPvc ? withSourceOf(asBound(prepared, existing), existing) : prepared;
         const answer = await this.#dryRun(key, object, signal);
         return isNew && answer.kind === 'accepted' ? { ...answer, newAs: type.resource } : answer;
       }
@@ -240,8 +234,7 @@ export class ObjectDryRunner {
     signal: AbortSignal,
   ): Promise<DryRunAnswer> {
     if (captured.kind === 'PersistentVolumeClaim') return { kind: 'accepted' };
-    const owners = await this.#target.owners.of(captured, signal);
-    const { object } = prepare(captured, owners, this.#context.scenario, this.#point.manifest);
+    const object = this.#prepared(captured, await this.#target.owners.of(captured, signal));
     const answer = await this.#dryRun(key, object, signal);
     const fields = contentDifferences(captured, existing).filter(
       (field) => !ACTIVATION_FIELDS.includes(field),

@@ -19,7 +19,6 @@ import { restoreObjects } from '../restore.ts';
 import { Target } from '../target.ts';
 import { ownByApply } from '../write.ts';
 import {
-  type DesiredStandby,
   decideStandby,
   desiredStandby,
   fieldsThatDiffer,
@@ -43,14 +42,9 @@ interface StandbyInputs extends Pick<StandbyRequest, 'scenario' | 'kinds' | 'isP
 const PARALLEL = 4;
 const MAX_ATTEMPTS = 3;
 
-export interface Written {
-  /** The keys of the objects that now match the desired state. */
-  readonly kept: readonly string[];
-  readonly differences: readonly Difference[];
-}
-
 /**
  * Writes standby objects. Rejected objects are reported and do not block the others.
+ * @returns the keys of the objects that now match the desired state, and how the others differ
  * @throws KubeError, and the reason of `signal`
  */
 async function writeStandby(
@@ -58,7 +52,7 @@ async function writeStandby(
   desired: ReadonlyMap<string, KubeObject>,
   keys: ReadonlySet<string>,
   signal: AbortSignal,
-): Promise<Written> {
+): Promise<{ readonly kept: readonly string[]; readonly differences: readonly Difference[] }> {
   const whole = standbyPoint(point, desired, new Set(desired.keys()));
   const replay = {
     target: new Target(onlyStandby(target), whole),
@@ -149,7 +143,9 @@ export async function keepStandby(standby: StandbyInputs, signal: AbortSignal): 
     inUse: keysOf(decisions, 'in-use'),
     kinds: new Set([...live.values()].map(({ object }) => kindOf(object)).concat([...needed])),
   };
-  const blockers = await findBlockers(standby, desired, keysOf(decisions, 'missing'), signal);
+  // Only missing objects can conflict, so no request is sent if nothing is missing.
+  const absent = standbyPoint(point, desired.objects, new Set(keysOf(decisions, 'missing')));
+  const blockers = await preflight(absent, scenario, new Target(onlyStandby(target), absent), signal);
   const collisions = blockers.filter(({ kind }) => kind === 'foreign').map(difference);
   if (collisions.length > 0)
     return { ...base, applied: asDesired, repaired: [], pruned: [], differences: [], collisions };
@@ -193,18 +189,6 @@ function repairs(decisions: Decisions, kept: ReadonlySet<string>): readonly Diff
       ? [{ object: key, message: decision.fields.slice(0, 5).join(', ') }]
       : [],
   );
-}
-
-/** Only missing objects can conflict, so no request is sent if nothing is missing. */
-async function findBlockers(
-  { point, scenario, target }: StandbyInputs,
-  desired: DesiredStandby,
-  missing: readonly string[],
-  signal: AbortSignal,
-): Promise<readonly RestoreBlocker[]> {
-  if (missing.length === 0) return [];
-  const absent = standbyPoint(point, desired.objects, new Set(missing));
-  return preflight(absent, scenario, new Target(onlyStandby(target), absent), signal);
 }
 
 // Removes standby objects. Each delete has uid and resourceVersion preconditions, so an object that has since been

@@ -2,7 +2,6 @@
  * Builds the manifest of a recovery point from a Velero backup: the archived objects that belong to the scenario,
  * their restore order, and how the data of each PVC is stored. The archive is not modified and may contain more.
  */
-import { createHash } from 'node:crypto';
 import { textAt } from '../../../api/fields.ts';
 import { groupOf, type KubeObject, type ObjectRef, objectKey, refKey } from '../../../api/object.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
@@ -21,7 +20,7 @@ import { draftOf } from '../../capture/build-manifest.ts';
 import { type Collection, collectFrom, dependencyDetailsOf, restoreOrderOf } from '../../capture/collect.ts';
 import { PointDamagedError, type Regions, type Unorderable } from '../../engine.ts';
 import { objectDigest } from '../../objects/digest.ts';
-import { eachObject } from '../../points/archive.ts';
+import { digesting, eachObject } from '../../points/archive.ts';
 import { archiveKey } from '../../points/layout.ts';
 import { storedParts } from '../../points/points.ts';
 import type { ScenarioIdentity } from '../../scenario.ts';
@@ -67,17 +66,10 @@ export type BackupDeps = Pick<VeleroDeps, 'store' | 'clock' | 'memory'>;
 
 /** An archive can have more than the scenario selects, so it gets the limits of all scenarios together. */
 async function readBackup(name: string, { store, memory }: BackupDeps, signal: AbortSignal) {
-  const [hash, size] = [createHash('sha256'), { total: 0, inMemory: 0 }];
-  let bytes = 0;
-  async function* hashed(): AsyncGenerator<Uint8Array> {
-    for await (const part of storedParts(store, name, archiveKey(name), signal)) {
-      hash.update(part);
-      bytes += part.byteLength;
-      yield part;
-    }
-  }
+  const size = { total: 0, inMemory: 0 };
+  const { chunks, digest } = digesting(storedParts(store, name, archiveKey(name), signal));
   const objects = new Map<string, KubeObject>();
-  await eachObject(hashed(), (object) => {
+  await eachObject(chunks, (object) => {
     const retained = memory.offload(object);
     size.total += sizeOf(retained).total;
     size.inMemory += sizeOf(retained).inMemory;
@@ -86,7 +78,7 @@ async function readBackup(name: string, { store, memory }: BackupDeps, signal: A
       `the objects in ${archiveKey(name)} exceed the operator's limits: back up fewer namespaces, or raise its resources.limits.memory`,
     );
   });
-  return { objects, archive: { sha256: hash.digest('hex'), bytes, objects: objects.size } };
+  return { objects, archive: { ...digest(), objects: objects.size } };
 }
 
 /** @throws PointDamagedError when the archive cannot be read, StoreError, InvalidRulesError */

@@ -25,6 +25,7 @@ import { awaitAndPublish, waitForBackup } from './publish.ts';
 import {
   createBackup,
   FROZEN_QUEUE_TIMEOUT,
+  type NewBackup,
   type Requested,
   requestBackup,
   requestedClass,
@@ -53,11 +54,21 @@ export async function capture(
   const types = [...live.included.values()].map(({ type }) => type);
   const namespaces = spec.resources.namespaces.filter((name) => !live.missingNamespaces.includes(name));
   const snapshotClass = await requestedClass(spec, source, signal);
-  const backupRequest = { scenario, spec, settings, types, namespaces, snapshotClass, capturedAt };
   const owner = { ...scenario, objective: deps.objective };
+  const backup = {
+    scenario: owner,
+    spec,
+    settings,
+    types,
+    namespaces,
+    snapshotClass,
+    capturedAt,
+    source,
+    store,
+  };
   const requestedNames: string[] = [];
   const request = async (start = requestBackup): Promise<Requested> => {
-    const requested = await start(backupRequest, owner, source, store, signal);
+    const requested = await start(backup, signal);
     requestedNames.push(requested.name);
     deps.busy.add(requested.name);
     return requested;
@@ -65,8 +76,8 @@ export async function capture(
   try {
     const copied =
       isSourceFenced || (isRequested && !hasCaptureHooks(spec.replication.hooks))
-        ? await copyCurrent(request, spec, source, deps, signal)
-        : await copyBetweenHooks(request, scenario, spec, source, deps, signal);
+        ? await copyCurrent(request, backup, deps, signal)
+        : await copyBetweenHooks(request, backup, deps, signal);
     if (copied.kind === 'done') {
       const { value: requested } = copied;
       const withheld = forbiddenReadWarnings(live.forbidden, spec.source.region);
@@ -138,12 +149,11 @@ async function checkRecovery(
  */
 async function copyBetweenHooks(
   request: () => Promise<Requested>,
-  scenario: ScenarioIdentity,
-  { replication: { hooks, volumes } }: DRScenarioSpec,
-  source: Cluster,
+  { scenario, spec, source }: NewBackup,
   deps: VeleroDeps,
   signal: AbortSignal,
 ): Promise<HookedResult<Requested>> {
+  const { hooks, volumes } = spec.replication;
   const captureHooks = hooks.filter((hook) => !isRestoreHook(hook));
   if (captureHooks.length === 0) return { kind: 'done', value: await request(), warnings: [] };
   await untilIdle(source, deps.settings.namespace, scenario, deps.clock, signal);
@@ -168,15 +178,19 @@ async function copyBetweenHooks(
  */
 async function copyCurrent(
   request: (start: typeof requestBackup) => Promise<Requested>,
-  { replication: { volumes } }: DRScenarioSpec,
-  source: Cluster,
+  { spec, source }: NewBackup,
   deps: VeleroDeps,
   signal: AbortSignal,
 ): Promise<HookedResult<Requested>> {
   const first = await request(requestBackup);
   if (!first.isAdopted) return { kind: 'done', value: first, warnings: [] };
   // Velero runs one backup at a time, and a request that it does not pick up counts as a failure.
-  await waitForBackup(first.name, { source, volumes, stopAt: isCopied }, deps, signal);
+  await waitForBackup(
+    first.name,
+    { source, volumes: spec.replication.volumes, stopAt: isCopied },
+    deps,
+    signal,
+  );
   return { kind: 'done', value: await request(createBackup), warnings: [] };
 }
 

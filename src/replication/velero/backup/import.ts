@@ -147,12 +147,7 @@ function explain(name: string, result: Unorderable): string {
   if (result.kind === 'nothing-selected')
     return `Velero backup ${name} contains no objects that match the scenario's spec.resources`;
   const { problem } = result;
-  switch (problem.kind) {
-    case 'cycle':
-      return `Velero backup ${name} has no valid restore order: ${describeCycle(problem)}`;
-    case 'refused-rules':
-      return `Velero backup ${name} has no valid restore order: ${problem.messages.slice(0, 3).join('; ')}`;
-    case 'unknown-edge':
-      return `Velero backup ${name} has no valid restore order: ${describeUnknownEdge(problem)}`;
-  }
+  const summary = `Velero backup ${name} has no valid restore order`;
+  if (problem.kind === 'refused-rules') return `${summary}: ${problem.messages.slice(0, 3).join('; ')}`;
+  return `${summary}: ${problem.kind === 'cycle' ? describeCycle(problem) : describeUnknownEdge(problem)}`;
 }

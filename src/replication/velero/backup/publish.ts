@@ -21,6 +21,7 @@ import { manifestKeys, publishedPoints } from '../../points/list.ts';
 import { writeManifest } from '../../points/manifest-file.ts';
 import { newestPoint } from '../../points/points.ts';
 import type { ScenarioIdentity } from '../../scenario.ts';
+import { volumeNameOf } from '../../volumes/kinds.ts';
 import { discardBackup } from '../clean.ts';
 import { VeleroProblem, veleroType } from '../location.ts';
 import { messagesAbout, readBackupFile, readResults } from '../results/results.ts';
@@ -30,7 +31,7 @@ import type { VeleroDeps } from '../settings.ts';
 import { type Ended, untilEnded, type WaitOptions } from '../until-ended.ts';
 import { type Assembled, assemble } from './assemble.ts';
 import { withErrorWarning } from './partially-failed.ts';
-import { copyOf, dataLossMessages, omittedVolumes, type Requested, unmetRequests } from './request.ts';
+import { copyOf, dataLossMessages, type Requested, unmetRequests, wantsData } from './request.ts';
 
 export interface Run extends Regions {
   readonly requested: Requested;
@@ -139,10 +140,10 @@ async function problemsOf(
   );
   const failed = failedVolumes(manifest.volumesWithoutData, volumeInfo, operations);
   if (failed.length > 0) return [...missing, ...failed];
-  const objectOf = (claim: string) => live.included.get(claim)?.object;
   const { volumes = [] } = manifest;
-  const unmet = unmetRequests(volumes, spec, objectOf);
-  const omitted = omittedVolumes(volumes, spec, objectOf);
+  const bound = volumes.filter(({ claim }) => volumeNameOf(live.included.get(claim)?.object) !== undefined);
+  const unmet = unmetRequests(bound, spec);
+  const omitted = wantsData(spec) ? bound.filter(({ strategy }) => strategy === 'Exclude') : [];
   if (unmet.length > 0 || omitted.length === 0) return [...missing, ...unmet];
   const newest = await newestPoint(deps, scenario, signal);
   return [...missing, ...dataLossMessages(omitted, previouslyCopiedPvcs(newest?.manifest, spec))];
@@ -189,12 +190,8 @@ async function missingObjects(
     .filter(([key]) => !archived.has(key))
     .map(([key, { type, object }]) => {
       const { namespace, name } = object.metadata;
-      return {
-        key,
-        type,
-        object,
-        reasons: messagesAbout(errors, { resource: qualifiedResource(type), namespace, name }),
-      };
+      const reasons = messagesAbout(errors, { resource: qualifiedResource(type), namespace, name });
+      return { key, type, object, reasons };
     });
   // An adopted backup predates the scan of the source, so only objects with a Velero error are known to be missing.
   const suspects = requested.isAdopted ? missing.filter(({ reasons }) => reasons.length > 0) : missing;

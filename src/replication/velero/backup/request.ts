@@ -24,8 +24,9 @@ import { canonicalJson, sha256 } from '../../objects/digest.ts';
 import { manifestKey, pointName } from '../../points/layout.ts';
 import { type Owner, ownershipMarkerBody, reservePointName } from '../../points/ownership-marker.ts';
 import { freeName } from '../../points/publish.ts';
+import { LIFETIME_HOURS } from '../../points/velero-files.ts';
 import type { ScenarioIdentity } from '../../scenario.ts';
-import { SNAPSHOT_CLASS, volumeNameOf } from '../../volumes/kinds.ts';
+import { SNAPSHOT_CLASS } from '../../volumes/kinds.ts';
 import { VeleroProblem, veleroType } from '../location.ts';
 import {
   API_VERSION,
@@ -41,9 +42,6 @@ import { ITEM_OPERATION_HOURS, QUEUE_TIMEOUT, stageOf } from '../stage.ts';
 // Builds the Velero Backup for a capture: its namespaces, kinds and volume settings. Velero selects only by kind
 // and label, never by name, and a label selector would omit the dependencies of the selected objects. So whole kinds
 // are backed up, and the objects of the recovery point are selected from the archive afterwards.
-
-/** Velero deletes expired backups. Antipode manages retention itself, so the TTL is ten years. */
-const LIFETIME_HOURS = 10 * 365 * 24;
 
 interface BackupRequest {
   readonly name: string;
@@ -80,18 +78,15 @@ export function backupFor(request: BackupRequest): KubeObject {
       annotations: {
         [INSTANT_ANNOTATION]: capturedAt,
         [REQUEST_ANNOTATION]: sha256(canonicalJson(requested)),
-        ...classAnnotation(snapshotClass),
+        // Velero's spec has no field for it (pkg/util/csi, GetVolumeSnapshotClassFromBackupAnnotationsForDriver).
+        ...(snapshotClass && {
+          [`velero.io/csi-volumesnapshot-class_${snapshotClass.driver.toLowerCase()}`]: snapshotClass.name,
+        }),
       },
     },
     spec,
   };
 }
-
-/** Velero's spec has no field for it (pkg/util/csi, GetVolumeSnapshotClassFromBackupAnnotationsForDriver). */
-const classAnnotation = (snapshotClass: SnapshotClass | undefined): Readonly<Record<string, string>> =>
-  snapshotClass === undefined
-    ? {}
-    : { [`velero.io/csi-volumesnapshot-class_${snapshotClass.driver.toLowerCase()}`]: snapshotClass.name };
 
 function backupSpec({ spec, settings, namespaces, types }: BackupRequest): object {
   const { velero } = spec.replication;
@@ -157,46 +152,36 @@ export interface Requested {
   readonly isAdopted: boolean;
 }
 
+/** A backup that is to be requested in the source region. */
+export interface NewBackup extends Omit<BackupRequest, 'name'> {
+  readonly scenario: Owner;
+  readonly source: Cluster;
+  readonly store: Store;
+}
+
 /** @throws VeleroProblem, KubeError, StoreError */
-export async function requestBackup(
-  request: Omit<BackupRequest, 'name'>,
-  owner: Owner,
-  source: Cluster,
-  store: Store,
-  signal: AbortSignal,
-): Promise<Requested> {
-  const pending = await pendingBackup(request, source, store, signal);
-  return pending === undefined
-    ? createBackup(request, owner, source, store, signal)
-    : renewed(pending, request, source, signal);
+export async function requestBackup(request: NewBackup, signal: AbortSignal): Promise<Requested> {
+  const pending = await pendingBackup(request, signal);
+  return pending === undefined ? createBackup(request, signal) : renewed(pending, request, signal);
 }
 
 /** Requests a new backup even if another one is pending. @throws KubeError, StoreError */
-export async function createBackup(
-  request: Omit<BackupRequest, 'name'>,
-  owner: Owner,
-  source: Cluster,
-  store: Store,
-  signal: AbortSignal,
-): Promise<Requested> {
-  const desired = pointName(request.scenario, request.capturedAt, MAX_NAME_LENGTH);
+export async function createBackup(request: NewBackup, signal: AbortSignal): Promise<Requested> {
+  const { scenario, capturedAt, source, store } = request;
+  const desired = pointName(scenario, capturedAt, MAX_NAME_LENGTH);
   const name = await freeName(store, desired, new Set(), signal);
   // The ownership marker identifies any files that a crash leaves under this name.
-  await reservePointName(store, name, ownershipMarkerBody(request.capturedAt, owner), signal);
+  await reservePointName(store, name, ownershipMarkerBody(capturedAt, scenario), signal);
   await source.create(backupFor({ ...request, name }), signal);
-  return { name, capturedAt: request.capturedAt, isAdopted: false };
+  return { name, capturedAt, isAdopted: false };
 }
 
 /**
  * Finds the newest Backup for the same request that is still running, or completed but unpublished. Backups older
  * than a published point are ignored: pruning may have unpublished them, and their stale content would pass as current.
  */
-async function pendingBackup(
-  request: Omit<BackupRequest, 'name'>,
-  source: Cluster,
-  store: Store,
-  signal: AbortSignal,
-): Promise<KubeObject | undefined> {
+async function pendingBackup(request: NewBackup, signal: AbortSignal): Promise<KubeObject | undefined> {
+  const { source, store } = request;
   const type = await veleroType(source, 'Backup', signal);
   const { namespace } = request.settings;
   const labelSelector = selectorFor(request.scenario, 'Point');
@@ -229,8 +214,7 @@ const instantOf = ({ metadata }: KubeObject): string => metadata.annotations?.[I
 /** A backup that Velero has not started will contain the current state, so its capture time is updated. */
 async function renewed(
   pending: KubeObject,
-  { capturedAt }: Pick<BackupRequest, 'capturedAt'>,
-  source: Cluster,
+  { capturedAt, source }: NewBackup,
   signal: AbortSignal,
 ): Promise<Requested> {
   const { name, annotations } = pending.metadata;
@@ -306,37 +290,15 @@ export async function requestedClass(
   );
 }
 
-/**
- * Returns a message for each bound PVC that was not copied with the explicitly configured strategy. Pure.
- * @param objectOf looks up a PVC by refKey
- */
-export function unmetRequests(
-  volumes: readonly PointVolume[],
-  { replication }: DRScenarioSpec,
-  objectOf: (claim: string) => KubeObject | undefined,
-): readonly string[] {
-  const requested = replication.volumes.strategy;
+/** Returns a message for each of the bound PVCs that was not copied with the explicitly configured strategy. Pure. */
+export function unmetRequests(bound: readonly PointVolume[], spec: DRScenarioSpec): readonly string[] {
+  const requested = spec.replication.volumes.strategy;
   if (requested === 'Auto' || requested === 'Exclude') return [];
-  return volumes
-    .filter(({ claim, strategy }) => strategy !== requested && volumeNameOf(objectOf(claim)) !== undefined)
+  return bound
+    .filter(({ strategy }) => strategy !== requested)
     .map(
       ({ claim, reason }) => `${claim} was not copied with the configured strategy ${requested}: ${reason}`,
     );
-}
-
-/**
- * Returns the bound PVCs whose data is missing from the point although the scenario does not exclude it. Pure.
- * @param objectOf looks up a PVC by refKey
- */
-export function omittedVolumes(
-  volumes: readonly PointVolume[],
-  spec: DRScenarioSpec,
-  objectOf: (claim: string) => KubeObject | undefined,
-): readonly PointVolume[] {
-  if (!wantsData(spec)) return [];
-  return volumes.filter(
-    ({ claim, strategy }) => strategy === 'Exclude' && volumeNameOf(objectOf(claim)) !== undefined,
-  );
 }
 
 /**

@@ -13,7 +13,7 @@ import { DATA_VOLUME } from '../../../domain/objects/kubevirt/kinds.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { PVCS } from '../../../system/kube/resource-types.ts';
 import { StoreError } from '../../../system/store/store.ts';
-import type { ApplyOutcome, RestoreOptions } from '../../apply-outcome.ts';
+import { type ApplyOutcome, type RestoreOptions, withNote } from '../../apply-outcome.ts';
 import type { Engine, OpenPoint } from '../../engine.ts';
 import { choicesOf } from '../../objects/choices.ts';
 import { isDefault } from '../../restore/default-class.ts';
@@ -110,8 +110,7 @@ export function withWarnings(
       MAX_WARNINGS_PER_OBJECT,
     );
     if (texts.length === 0) return outcome;
-    const notes = [...(outcome.note === undefined ? [] : [outcome.note]), ...texts];
-    return { ...outcome, note: notes.join('; ') };
+    return withNote(outcome, texts.join('; '));
   });
 }
 

@@ -86,7 +86,10 @@ export async function runWave(
   const type = await veleroType(target, 'Restore', signal);
   // A Restore of the same name that Velero is still deleting would be mistaken for the new one.
   if ((await target.get(type, { namespace: settings.namespace, name }, signal)) !== undefined)
-    return { kind: 'unfinished', message: describeRemoval(name, target) };
+    return {
+      kind: 'unfinished',
+      message: `Velero in ${target.name} has not removed the restore ${name} yet: check that the Velero server is running`,
+    };
   const derivation = { name, point, keys: absent, scenario, settings, target };
   const derived = await derive(derivation, toRfc3339(clock.now()), store, signal);
   await createIfAbsent(derived.record, target, signal);
@@ -169,15 +172,13 @@ async function awaitWave(
   }
 }
 
-const describeRemoval = (name: string, { name: cluster }: Cluster): string =>
-  `Velero in ${cluster} has not removed the restore ${name} yet: check that the Velero server is running`;
-
-async function describeWait({ cluster, namespace, name }: Followed, stage: Stage, signal: AbortSignal) {
+async function describeWait(followed: Followed, stage: Stage, signal: AbortSignal) {
+  const { cluster, name } = followed;
   if (stage.kind === 'untaken')
     return `Velero in ${cluster.name} has not started restore ${name} yet: it runs one restore at a time; check that the Velero server is running`;
   const moves =
     stage.kind === 'running' && stage.part === 'volumes'
-      ? await describeTransfers({ kind: 'Restore', namespace, name }, 'all', cluster, signal)
+      ? await describeTransfers(followed, 'all', signal)
       : undefined;
   const progress = [describeStage(stage), ...(moves === undefined ? [] : [moves])].join('; ');
   return `Velero in ${cluster.name} is restoring: ${progress} (restore ${name})`;
@@ -232,13 +233,6 @@ async function isAbsent(object: KubeObject, target: Cluster, signal: AbortSignal
   return (await target.get(type, object.metadata, signal)) === undefined;
 }
 
-export interface RestoreOutcome {
-  /** The error for each object that Velero could not restore, by refKey. */
-  readonly failed: ReadonlyMap<string, string>;
-  /** Velero's warnings, and its errors that name no object. */
-  readonly warnings: readonly ResultMessage[];
-}
-
 /** This warning is ignored, because Antipode applies the point's state to existing objects afterwards. */
 const ALREADY_EXISTS = /already exists/;
 
@@ -252,7 +246,7 @@ export async function readRestoreOutcome(
   stage: End,
   { store, log }: { readonly store: Store; readonly log: Log },
   signal: AbortSignal,
-): Promise<RestoreOutcome> {
+): Promise<Omit<Extract<WaveResult, { kind: 'ended' }>, 'kind'>> {
   const explained = (reason: string) => withLog(reason, restoreFile(restore, 'logs.gz'), store, signal);
   if (stage.kind === 'failed') {
     const reason = await explained(stage.reason);

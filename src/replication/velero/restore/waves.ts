@@ -19,12 +19,10 @@ export interface Waves<Context, Answer> {
 /** Units that start together arrive within this time of each other. */
 const BATCH_WINDOW = millis(50);
 
-interface Waiting<Context, Answer> {
+interface Waiting<Context, Answer> extends PromiseWithResolvers<Answer> {
   readonly context: Context;
   readonly keys: readonly string[];
   readonly signal: AbortSignal;
-  readonly resolve: (answer: Answer) => void;
-  readonly reject: (error: unknown) => void;
 }
 
 /** @param isSame whether callers with these contexts can share a wave */
@@ -62,11 +60,10 @@ export function createWaves<Context, Answer>(
   return {
     join: async (keys, signal, context) => {
       signal.throwIfAborted();
-      const answer = new Promise<Answer>((resolve, reject) => {
-        waiting.push({ context, keys, signal, resolve, reject });
-      });
+      const caller = { ...Promise.withResolvers<Answer>(), context, keys, signal };
+      waiting.push(caller);
       if (!isRunning) draining = drain();
-      return Promise.race([answer, draining.then(() => answer)]);
+      return Promise.race([caller.promise, draining.then(() => caller.promise)]);
     },
   };
 }

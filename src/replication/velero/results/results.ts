@@ -20,11 +20,6 @@ export interface ResultMessage {
   readonly text: string;
 }
 
-export interface Results {
-  readonly errors: readonly ResultMessage[];
-  readonly warnings: readonly ResultMessage[];
-}
-
 const MAX_UNPACKED_BYTES = 128 * 2 ** 20;
 
 /** Parses a gzipped JSON file. Returns undefined if it is invalid or too large. */
@@ -40,7 +35,7 @@ export function unpackJson(packed: Uint8Array): unknown {
 }
 
 /** @param results as in `<backup>-results.gz` or `restore-<restore>-results.gz` */
-export function readResults(results: unknown): Results {
+export function readResults(results: unknown): Record<'errors' | 'warnings', readonly ResultMessage[]> {
   return { errors: parseMessages(at(results, 'errors')), warnings: parseMessages(at(results, 'warnings')) };
 }
 

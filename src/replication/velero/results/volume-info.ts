@@ -2,6 +2,7 @@
 import { at, numberAt, textAt } from '../../../api/fields.ts';
 import { refKey } from '../../../api/object.ts';
 import type { PointVolume } from '../../../domain/objects/point-format/point.ts';
+import { excluded } from '../../volumes/choose/choose.ts';
 
 interface PvcOperation {
   /** refKey. */
@@ -51,9 +52,9 @@ export function volumesOf(pvcs: readonly PointPvc[], info: unknown, wanted: bool
   const entries = entriesOf(info);
   return pvcs.map(({ key: claim, isBlock }) => {
     const entry = entries.find((candidate) => claimOf(candidate) === claim);
-    if (!wanted) return withoutData(claim, 'spec.replication.volumes excludes the data of all PVCs');
+    if (!wanted) return excluded(claim, 'spec.replication.volumes excludes the data of all PVCs');
     if (entry === undefined)
-      return withoutData(
+      return excluded(
         claim,
         'Velero took no snapshot of it: its server runs without EnableCSI, or the PVC is not bound to a volume',
       );
@@ -66,12 +67,10 @@ const entriesOf = (info: unknown): readonly unknown[] => (Array.isArray(info) ? 
 const claimOf = (entry: unknown): string =>
   `PersistentVolumeClaim/${textAt(entry, 'pvcNamespace')}/${textAt(entry, 'pvcName')}`;
 
-const withoutData = (claim: string, reason: string): PointVolume => ({ claim, strategy: 'Exclude', reason });
-
 function volumeOf(claim: string, isBlock: boolean, entry: unknown): PointVolume {
   if (at(entry, 'skipped') === true)
-    return withoutData(claim, `Velero skipped it: ${textAt(entry, 'skippedReason') ?? 'no reason given'}`);
-  if (isFailed(entry)) return withoutData(claim, 'Velero failed to copy its data');
+    return excluded(claim, `Velero skipped it: ${textAt(entry, 'skippedReason') ?? 'no reason given'}`);
+  if (isFailed(entry)) return excluded(claim, 'Velero failed to copy its data');
   // For moved data Velero records only the time of the upload, which is later than the snapshot, so no time is set.
   if (isMoved(entry)) return { claim, strategy: 'VeleroDataMover', reason: movedBy(entry) };
   const instant = textAt(entry, 'startTimestamp');
@@ -79,7 +78,7 @@ function volumeOf(claim: string, isBlock: boolean, entry: unknown): PointVolume 
   const handle = textAt(entry, 'csiSnapshotInfo', 'snapshotHandle');
   const driver = textAt(entry, 'csiSnapshotInfo', 'driver');
   if (handle === undefined || handle === '' || driver === undefined)
-    return withoutData(
+    return excluded(
       claim,
       `Velero backed it up with ${textAt(entry, 'backupMethod') ?? 'no method'}, without a CSI snapshot`,
     );

@@ -16,10 +16,7 @@ import { CSI_DRIVER, SNAPSHOT, SNAPSHOT_CLASS } from '../kinds.ts';
 
 interface RecoveryStorage {
   readonly drivers: ReadonlySet<string>;
-  /** The driver of each StorageClass, by class name; `''` is the default class. */
-  readonly classes: ReadonlyMap<string, string>;
-  /** The names of the classes that choose a CSI Secret by the PVC. */
-  readonly withPvcSecrets: ReadonlySet<string>;
+  readonly classes: readonly KubeObject[];
   /** Drivers that have a VolumeSnapshotClass. */
   readonly snapshotDrivers: ReadonlySet<string>;
   readonly problem: string | undefined;
@@ -27,8 +24,7 @@ interface RecoveryStorage {
 
 const UNKNOWN_STORAGE: RecoveryStorage = {
   drivers: new Set(),
-  classes: new Map(),
-  withPvcSecrets: new Set(),
+  classes: [],
   snapshotDrivers: new Set(),
   problem: undefined,
 };
@@ -41,6 +37,8 @@ export async function readRecoveryStorage(recovery: Cluster | undefined, signal:
   return unlessUnreachable(recovery.name, read, () => unknown);
 }
 
+const provisionerOf = (storageClass: KubeObject): string => textAt(storageClass, 'provisioner') ?? '';
+
 async function recoveryFacts(recovery: Cluster, signal: AbortSignal): Promise<RecoveryStorage> {
   const [drivers, classes, isServed] = await Promise.all([
     listOf(recovery, CSI_DRIVER, {}, signal),
@@ -48,22 +46,9 @@ async function recoveryFacts(recovery: Cluster, signal: AbortSignal): Promise<Re
     isServedNow(recovery, SNAPSHOT, signal),
   ]);
   const snapshotClasses = await listOf(recovery, SNAPSHOT_CLASS, {}, signal);
-  const byName = classes.map((each) => [each.metadata.name, textAt(each, 'provisioner') ?? ''] as const);
-  const defaultClass = defaultStorageClass(classes);
   return {
-    drivers: new Set([
-      ...drivers.map(({ metadata }) => metadata.name),
-      ...byName.map(([, driver]) => driver),
-    ]),
-    classes: new Map([
-      ...byName,
-      ...(defaultClass === undefined ? [] : [['', textAt(defaultClass, 'provisioner') ?? ''] as const]),
-    ]),
-    withPvcSecrets: new Set(
-      classes
-        .filter((each) => secretParametersOf(each).length > 0)
-        .flatMap((each) => (each === defaultClass ? ['', each.metadata.name] : each.metadata.name)),
-    ),
+    drivers: new Set([...drivers.map(({ metadata }) => metadata.name), ...classes.map(provisionerOf)]),
+    classes,
     snapshotDrivers: new Set(
       snapshotClasses.flatMap((snapshotClass) => textAt(snapshotClass, 'driver') ?? []),
     ),
@@ -84,13 +69,11 @@ export function pvcInRecovery(pvc: KubeObject, transforms: readonly TransformSpe
  * be restored with the recovery point.
  * @param pvc the PVC after the scenario's transforms
  */
-export function recoveryClass(
-  pvc: KubeObject,
-  { classes, withPvcSecrets }: RecoveryStorage,
-): PvcFacts['recoveryClass'] {
+export function recoveryClass(pvc: KubeObject, { classes }: RecoveryStorage): PvcFacts['recoveryClass'] {
   const name = storageClassOf(pvc)?.name ?? '';
-  const driver = classes.get(name);
-  return driver === undefined
-    ? undefined
-    : { name: name === '' ? '(default)' : name, driver, hasPvcSecrets: withPvcSecrets.has(name) };
+  const found =
+    name === '' ? defaultStorageClass(classes) : classes.find(({ metadata }) => metadata.name === name);
+  if (found === undefined) return undefined;
+  const hasPvcSecrets = secretParametersOf(found).length > 0;
+  return { name: name === '' ? '(default)' : name, driver: provisionerOf(found), hasPvcSecrets };
 }

@@ -4,7 +4,7 @@
  * whatever an unreachable source or a killed capture left undone.
  */
 
-import type { KubeObject } from '../../../api/object.ts';
+import { isPresent, type KubeObject } from '../../../api/object.ts';
 import { type Data, mayDelete, type Permit } from '../../../domain/executions/deletion/may-delete.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import type { KubeError } from '../../../system/kube/errors.ts';
@@ -25,7 +25,6 @@ import {
   removeLateContents,
   removeObjects,
   SINGLE,
-  type SnapshotFamily,
   tryEach,
 } from './remove-snapshots.ts';
 import { removeVerificationLeftovers } from './verification-leftovers.ts';
@@ -34,11 +33,6 @@ const CONCURRENCY = 16;
 
 /** What is known about an object that was created for a recovery point. Undefined while the point needs it. */
 type EvidenceOf = (point: string, object: KubeObject) => Data | undefined | Promise<Data | undefined>;
-
-const permitFor = (object: KubeObject, data: Data | undefined): readonly Permit<KubeObject>[] => {
-  const verdict = data && mayDelete(object, data);
-  return verdict?.isGranted === true ? [verdict] : [];
-};
 
 export interface Removed {
   /** Names of the recovery points whose snapshots were removed. */
@@ -58,40 +52,31 @@ export async function removeSnapshots(
   signal: AbortSignal,
 ): Promise<Removed> {
   const points = new Set<string>();
-  // Groups come first, because deleting a group deletes its members.
-  const families = [GROUPED, SINGLE];
-  const all = families.map((family) => async () => {
-    for (const point of await removeFamily(family, creator, evidenceOf, source, late, signal))
-      points.add(point);
-  });
-  const lateSteps = families.map((family) => () => removeLateContents(family, source, late, signal));
-  const failed = await tryEach([...all, ...lateSteps], signal);
-  return { points: [...points].toSorted(), failed };
-}
-
-async function removeFamily(
-  family: SnapshotFamily,
-  creator: PointOwner,
-  evidenceOf: EvidenceOf,
-  source: Cluster,
-  late: LateContents,
-  signal: AbortSignal,
-): Promise<readonly string[]> {
   const labelSelector = selectorOf(creator, 'point');
   const obsolete = async (kind: KindName): Promise<readonly Permit<KubeObject>[]> => {
     const found: Permit<KubeObject>[] = [];
     for (const object of await listOf(source, kind, { labelSelector }, signal)) {
-      const point = object.metadata.deletionTimestamp === undefined ? pointOf(object, creator) : undefined;
-      if (point !== undefined) found.push(...permitFor(object, await evidenceOf(point, object)));
+      const point = isPresent(object) ? pointOf(object, creator) : undefined;
+      const data = point === undefined ? undefined : await evidenceOf(point, object);
+      const verdict = data && mayDelete(object, data);
+      if (verdict?.isGranted === true) found.push(verdict);
     }
     return found;
   };
-  const [snapshots, contents] = [await obsolete(family.snapshot), await obsolete(family.content)];
-  const boundContents = new Set(snapshots.map(({ subject }) => contentNameOf(subject, family)));
-  await removeObjects(snapshots, family, source, late, signal);
-  const others = contents.filter(({ subject }) => !boundContents.has(subject.metadata.name));
-  await inParallel(others, CONCURRENCY, (content) => removeContent(content, family, source, signal));
-  return [...snapshots, ...others].flatMap(({ subject }) => pointOf(subject, creator) ?? []);
+  // Groups come first, because deleting a group deletes its members.
+  const families = [GROUPED, SINGLE];
+  const steps = families.map((family) => async () => {
+    const [snapshots, contents] = [await obsolete(family.snapshot), await obsolete(family.content)];
+    const boundContents = new Set(snapshots.map(({ subject }) => contentNameOf(subject, family)));
+    await removeObjects(snapshots, family, source, late, signal);
+    const others = contents.filter(({ subject }) => !boundContents.has(subject.metadata.name));
+    await inParallel(others, CONCURRENCY, (content) => removeContent(content, family, source, signal));
+    for (const point of [...snapshots, ...others].flatMap(({ subject }) => pointOf(subject, creator) ?? []))
+      points.add(point);
+  });
+  const lateSteps = families.map((family) => () => removeLateContents(family, source, late, signal));
+  const failed = await tryEach([...steps, ...lateSteps], signal);
+  return { points: [...points].toSorted(), failed };
 }
 
 export interface SweepDeps extends ListingDeps {

@@ -43,18 +43,6 @@ export const GROUPED: SnapshotFamily = {
   prefix: 'groupsnapcontent-',
 };
 
-async function hasSnapshot(
-  content: KubeObject,
-  { snapshot, ref }: SnapshotFamily,
-  source: Cluster,
-  signal: AbortSignal,
-): Promise<boolean> {
-  const [namespace, name] = [textAt(content, 'spec', ref, 'namespace'), textAt(content, 'spec', ref, 'name')];
-  if (namespace === undefined || name === undefined) return false;
-  const found = await getOne(source, snapshot, { namespace, name }, signal);
-  return found !== undefined && found.metadata.uid === textAt(content, 'spec', ref, 'uid');
-}
-
 /** A snapshot that a capture took only for its own use, and that no recovery point has. */
 export const asScratch = (object: KubeObject): Permit<KubeObject> => mayDelete(object, { kind: 'Scratch' });
 
@@ -125,7 +113,10 @@ export async function removeContent(
   const { name } = content.metadata;
   await setPolicyDelete(source, family, name, signal);
   // A group member is deleted with its group.
-  if (!(await hasSnapshot(content, family, source, signal)))
+  const ref = (field: string): string => textAt(content, 'spec', family.ref, field) ?? '';
+  const key = { namespace: ref('namespace'), name: ref('name') };
+  const snapshot = key.namespace && key.name ? await getOne(source, family.snapshot, key, signal) : undefined;
+  if (snapshot === undefined || snapshot.metadata.uid !== textAt(content, 'spec', family.ref, 'uid'))
     await removeNamed(source, family.content, { name }, signal);
 }
 

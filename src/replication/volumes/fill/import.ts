@@ -24,7 +24,6 @@ import {
   pointOf,
   SNAPSHOT,
   SNAPSHOT_API,
-  SNAPSHOT_CLASS,
   selectorOf,
   snapshotName,
 } from '../kinds.ts';
@@ -64,24 +63,6 @@ export function groupOf(
   return { handle, members: members.flatMap((volume) => volume.snapshot?.handle ?? []) };
 }
 
-/** The import that checks whether a region can read a snapshot. @returns undefined if the volume has none */
-export function importForCheck(
-  { claim, snapshot }: PointVolume,
-  point: string,
-  creator: PointOwner,
-  classes: ReadonlyMap<string, string>,
-): SnapshotImport | undefined {
-  const { namespace, name } = parseRefKey(claim) ?? {};
-  if (snapshot === undefined || namespace === undefined || name === undefined) return undefined;
-  return {
-    snapshot,
-    content: contentName('check', point, { namespace, name }),
-    ref: { namespace, name: snapshotName(point, { name }) },
-    marks: ownerMetadataFor(creator, 'check', point),
-    snapshotClass: classes.get(snapshot.driver),
-  };
-}
-
 function contentOf({ snapshot, content, ref, marks, snapshotClass }: SnapshotImport): KubeObject {
   return {
     apiVersion: SNAPSHOT_API,
@@ -111,40 +92,40 @@ function snapshotOf({ content, ref, marks, snapshotClass }: SnapshotImport): Kub
   };
 }
 
-/** Returns, by driver, the recovery region's VolumeSnapshotClass for importing snapshots. @throws KubeError */
-export async function snapshotClassesByDriver(
-  recovery: Cluster,
-  signal: AbortSignal,
-): Promise<ReadonlyMap<string, string>> {
-  const classes = await listOf(recovery, SNAPSHOT_CLASS, {}, signal);
-  const drivers = new Set(classes.flatMap((object) => textAt(object, 'driver') ?? []));
-  return new Map(
-    [...drivers].flatMap((driver) => {
-      const name = anyClassOf(driver, classes);
-      return name === undefined ? [] : [[driver, name] as const];
-    }),
-  );
-}
-
-export interface ReadOptions {
-  /** Selects the imported contents. It may match others too. */
-  readonly labelSelector: string;
+/** A check of whether the recovery region can use the snapshots of a recovery point. */
+export interface SnapshotCheck {
+  readonly point: string;
+  readonly creator: PointOwner;
+  readonly recovery: Cluster;
+  /** Its VolumeSnapshotClasses. */
+  readonly classes: readonly KubeObject[];
   readonly timeout: Millis;
   readonly clock: Clock;
 }
 
 /**
  * Imports the handles to check that the region can read them, then deletes the contents again.
- * @returns by content name, why a snapshot is unreadable: the driver's error, a timeout, or a name conflict
+ * @returns by PVC, why its snapshot is unreadable: the driver's error, a timeout, or a name conflict
  * @throws KubeError
  */
 export async function findUnreadableSnapshots(
-  imports: readonly SnapshotImport[],
-  recovery: Cluster,
-  { labelSelector, timeout, clock }: ReadOptions,
+  volumes: readonly PointVolume[],
+  { point, creator, recovery, classes, timeout, clock }: SnapshotCheck,
   signal: AbortSignal,
 ): Promise<ReadonlyMap<string, string>> {
-  const since = clock.tick();
+  const imports = volumes.flatMap(({ claim, snapshot }) => {
+    const { namespace, name } = parseRefKey(claim) ?? {};
+    if (snapshot === undefined || namespace === undefined || name === undefined) return [];
+    return {
+      claim,
+      snapshot,
+      content: contentName('check', point, { namespace, name }),
+      ref: { namespace, name: snapshotName(point, { name }) },
+      marks: ownerMetadataFor(creator, 'check', point),
+      snapshotClass: anyClassOf(snapshot.driver, classes),
+    };
+  });
+  const [labelSelector, since] = [selectorOf(creator, 'check', point), clock.tick()];
   const ours = new Set(imports.map(({ content }) => content));
   const problems = new Map<string, string>();
   try {
@@ -160,7 +141,12 @@ export async function findUnreadableSnapshots(
       return new Map(contents.map((object) => [object.metadata.name, object] as const));
     };
     const result = await waitForSnapshots({ read, keys, milestone: 'ready', since, timeout, clock }, signal);
-    return new Map([...problems, ...result.problems]);
+    return new Map(
+      imports.flatMap(({ claim, content }) => {
+        const problem = problems.get(content) ?? result.problems.get(content);
+        return problem === undefined ? [] : [[claim, problem]];
+      }),
+    );
   } finally {
     if (!signal.aborted)
       await inParallel([...ours], CONCURRENCY, (name) => removeNamed(recovery, CONTENT, { name }, signal));

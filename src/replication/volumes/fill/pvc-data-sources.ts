@@ -7,16 +7,20 @@ import { type KubeObject, parseRefKey } from '../../../api/object.ts';
 import { parseQuantity } from '../../../domain/base/quantity.ts';
 import type { PointManifest, PointVolume } from '../../../domain/objects/point-format/point.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
+import { listOf } from '../../../system/kube/requests.ts';
+import { readsOnce } from '../../../system/kube/shared-read.ts';
 import { omit } from '../../objects/editing.ts';
+import { anyClassOf } from '../choose/snapshot-class.ts';
 import {
   contentName,
   ownerMetadataFor,
   type PointOwner,
   restoredName,
   SNAPSHOT,
+  SNAPSHOT_CLASS,
   SNAPSHOT_GROUP,
 } from '../kinds.ts';
-import { createImport, groupOf, removeImportsOfOtherPoints, snapshotClassesByDriver } from './import.ts';
+import { createImport, groupOf, removeImportsOfOtherPoints } from './import.ts';
 import type { NameConflict } from './name-conflict.ts';
 
 /** The data sources for the PVCs of one recovery point in one target cluster. */
@@ -35,8 +39,7 @@ export function pvcDataSources(
 ): PvcDataSources {
   const { name: point, volumes = [] } = manifest;
   const byClaim = new Map(volumes.map((volume) => [volume.claim, volume]));
-  const removeStaleImports = memoize((signal) => removeImportsOfOtherPoints(creator, point, target, signal));
-  const classes = memoize((signal) => snapshotClassesByDriver(target, signal));
+  const [cleanOnce, listOnce] = [readsOnce<void>(), readsOnce<readonly KubeObject[]>()];
   return {
     filled: (key, claim) => {
       const volume = byClaim.get(key);
@@ -48,31 +51,18 @@ export function pvcDataSources(
       const volume = byClaim.get(key);
       const { namespace, name } = parseRefKey(key) ?? {};
       if (volume?.snapshot === undefined || namespace === undefined || name === undefined) return undefined;
-      await removeStaleImports(signal);
+      await cleanOnce('imports', signal, () => removeImportsOfOtherPoints(creator, point, target, signal));
+      const classes = await listOnce('classes', signal, () => listOf(target, SNAPSHOT_CLASS, {}, signal));
       const snapshotImport = {
         snapshot: volume.snapshot,
         content: contentName('restore', point, { namespace, name }),
         ref: { namespace, name: restoredName(manifest, target.name, { name }) },
         marks: ownerMetadataFor(creator, 'restore', point),
-        snapshotClass: (await classes(signal)).get(volume.snapshot.driver),
+        snapshotClass: anyClassOf(volume.snapshot.driver, classes),
         group: groupOf(volume, volumes),
       };
       return createImport(snapshotImport, target, signal);
     },
-  };
-}
-
-/** Shares the first caller's result with all later callers. After a failure, the next caller tries again. */
-function memoize<T>(load: (signal: AbortSignal) => Promise<T>): (signal: AbortSignal) => Promise<T> {
-  let cached: Promise<T> | undefined;
-  return (signal) => {
-    if (cached !== undefined) return cached;
-    const pending = load(signal);
-    cached = pending;
-    pending.catch(() => {
-      cached = undefined;
-    });
-    return pending;
   };
 }
 

@@ -106,7 +106,7 @@ async function verify(point = manifest): Promise<Confirmation> {
     mover,
     claim: (key: string) => (key === KEY ? claim : undefined),
   };
-  const running = verifyVolumeCopies(point, spec, recovery.cluster, deps, signal);
+  const running = verifyVolumeCopies({ ...deps, manifest: point, spec, recovery: recovery.cluster }, signal);
   const over = running.then(() => true);
   const aMinute = (): Promise<false> => clock.advance(minutes(1)).then(() => false);
   while (!(await Promise.race([over, aMinute()])));

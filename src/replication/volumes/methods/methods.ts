@@ -4,12 +4,10 @@
  */
 
 import { objectKey, parseRefKey } from '../../../api/object.ts';
-import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { METHOD_NAMES, type MethodName } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import { methodNameOf } from '../../../domain/data/volumes/methods.ts';
 import { classifyDataMoverPvc } from '../../../domain/data/volumes/pvc-data-state.ts';
-import type { PointManifest, PointVolume } from '../../../domain/objects/point-format/point.ts';
-import type { Cluster } from '../../../system/kube/cluster.ts';
+import type { PointVolume } from '../../../domain/objects/point-format/point.ts';
 import { getOne } from '../../../system/kube/requests.ts';
 import { PVCS } from '../../../system/kube/resource-types.ts';
 import type { Maintained } from '../../volume-requests.ts';
@@ -87,22 +85,11 @@ export async function maintainVolumes(context: MaintainContext, signal: AbortSig
   };
 }
 
-/**
- * Verifies the volume copies of a recovery point, each with its replication method.
- * @param recovery undefined while it is known to be unreachable
- * @throws KubeError when it refuses a request, StoreError
- */
-export async function verifyVolumeCopies(
-  manifest: PointManifest,
-  spec: DRScenarioSpec,
-  recovery: Cluster | undefined,
-  deps: Omit<VerifyContext, 'manifest' | 'spec' | 'recovery'>,
-  signal: AbortSignal,
-): Promise<Confirmation> {
+/** Verifies a recovery point's volume copies, each with its replication method. @throws KubeError, StoreError */
+export async function verifyVolumeCopies(context: VerifyContext, signal: AbortSignal): Promise<Confirmation> {
   const results: Confirmation[] = [];
-  for (const { method, items } of byMethod(manifest.volumes ?? [], methodNameOf))
-    if (items.length > 0)
-      results.push(await method.verify(items, { ...deps, manifest, spec, recovery }, signal));
+  for (const { method, items } of byMethod(context.manifest.volumes ?? [], methodNameOf))
+    if (items.length > 0) results.push(await method.verify(items, context, signal));
   return {
     problems: results.flatMap(({ problems }) => problems),
     warnings: results.flatMap(({ warnings }) => warnings),

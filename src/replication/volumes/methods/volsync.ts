@@ -9,26 +9,34 @@ import { tryEach } from '../clean/remove-snapshots.ts';
 import { pointOf, selectorOf } from '../kinds.ts';
 import type { PvcToSync } from '../volsync/destination.ts';
 import { prepareSyncs } from '../volsync/volsync.ts';
-import type { Assignment, CleanContext, Copies, ReplicationMethod } from './method.ts';
+import {
+  type Assignment,
+  type CleanContext,
+  type Copies,
+  finishingWith,
+  type ReplicationMethod,
+} from './method.ts';
 import { snapshotHandleMethod } from './snapshot-handle.ts';
 
 export const volSyncMethod: ReplicationMethod = {
   ...snapshotHandleMethod,
-  prepare: async (claims, { point, spec, regions, creator, clock, timeout }, signal) => {
-    const request = { point, spec, regions, creator, clock, timeout, claims: claims.map(toSyncTarget) };
-    const ready = await prepareSyncs(request, signal);
-    const unreachable = `${spec.recovery.region} cannot be reached, so VolSync cannot copy the PVC there`;
+  prepare: async (claims, context, signal) => {
+    const { spec, regions, clock } = context;
+    const { source, recovery } = regions;
+    if (claims.length === 0 || recovery === undefined) {
+      const unreachable = `${spec.recovery.region} cannot be reached, so VolSync cannot copy the PVC there`;
+      const problems = new Map(claims.map(({ surveyed }) => [objectKey(surveyed.claim), unreachable]));
+      return { ...finishingWith(async (assigned) => copiesOf(assigned, new Map())), problems };
+    }
+    const request = { ...context, source, recovery, since: clock.tick() };
+    const { problems, start } = await prepareSyncs(claims.map(toSyncTarget), request, signal);
     return {
-      problems:
-        ready?.problems ?? new Map(claims.map(({ surveyed }) => [objectKey(surveyed.claim), unreachable])),
-      start: async (startSignal) => {
-        const syncs = await ready?.start(startSignal);
+      problems,
+      start: async (starting) => {
+        const syncs = await start(starting);
         return {
-          at: syncs?.at,
-          untilConsistent: async (frozenSignal) =>
-            (await syncs?.waitForSourceSnapshots(frozenSignal)) ?? new Map(),
-          finish: async (assigned, _snapshots, finishSignal) =>
-            copiesOf(assigned, await syncs?.finish(finishSignal)),
+          ...syncs,
+          finish: async (assigned, _, ending) => copiesOf(assigned, await syncs.finish(ending)),
         };
       },
     };
@@ -49,11 +57,11 @@ function toSyncTarget({ surveyed: { claim, facts }, choice }: Assignment): PvcTo
 }
 
 /** VolSync takes its own snapshot, so it cannot take over a PVC in the middle of a capture. */
-const copiesOf = (claims: readonly Assignment[], synced: Copies | undefined): Copies =>
+const copiesOf = (claims: readonly Assignment[], synced: Copies): Copies =>
   new Map(
     claims.map(({ surveyed: { claim, isQuiesced }, choice }): [string, PointVolume | string] => {
       const key = objectKey(claim);
-      const copy = synced?.get(key) ?? `${choice.reason}; this method applies from the next capture`;
+      const copy = synced.get(key) ?? `${choice.reason}; this method applies from the next capture`;
       return [key, typeof copy !== 'string' && isQuiesced ? { ...copy, consistency: 'Application' } : copy];
     }),
   );

@@ -117,8 +117,9 @@ test.each([
     };
   });
   const groups = [{ namespace, name: 'all', members }];
-  await retainContents(withGroupPurpose(taken, groups), 'p', creator, region, signal);
-  await protectGroups(groups, 'p', creator, region, signal);
+  const scope = { point: 'p', creator, regions: { source: region, recovery: undefined } };
+  await retainContents(withGroupPurpose(taken, groups), scope, region, signal);
+  await protectGroups(groups, scope, signal);
   if (isGone) await removeOne(region, group, signal);
 
   for (const one of await findTemporaries(region, signal))

@@ -2,7 +2,7 @@
  * Builds a PVC that gets no copied data: it is pre-bound to one specific volume or none, or it is empty. It also
  * recreates the PersistentVolume for storage that both regions can reach.
  */
-import { at, type Fields, fieldsAt, pick, textAt } from '../../../api/fields.ts';
+import { type Fields, fieldsAt, pick, textAt } from '../../../api/fields.ts';
 import { type KubeObject, refKey } from '../../../api/object.ts';
 import { boundedName, distinctName } from '../../../api/ownership.ts';
 import { parseQuantity } from '../../../domain/base/quantity.ts';
@@ -70,11 +70,10 @@ export function asBound(pvc: KubeObject, existing: KubeObject): KubeObject {
   const capacity = parseQuantity(textAt(existing, 'status', 'capacity', 'storage')) ?? 0;
   const wanted = requestedBytes(pvc);
   const size = wanted < requestedBytes(existing) && wanted <= capacity ? ['resources'] : [];
-  const fields = ['volumeName', 'selector', 'storageClassName', ...size].flatMap((name) => {
-    const value = at(existing, 'spec', name);
-    return value === undefined ? [] : [[name, value] as const];
-  });
-  return withSpec(pvc, Object.fromEntries(fields));
+  return withSpec(
+    pvc,
+    pick(fieldsAt(existing, 'spec'), ['volumeName', 'selector', 'storageClassName', ...size]),
+  );
 }
 
 /**

@@ -192,14 +192,12 @@ async function prepareExisting(
   const empty = asEmptyPvc(claim, deps.point.manifest, existing);
   const object = asBound(empty.object, existing);
   const notes = [empty.note, keptClassNote(claim, existing)].filter((note) => note !== undefined);
-  const noteField = notes.length === 0 ? {} : { note: notes.join('; ') };
-  if (textAt(existing, 'status', 'phase') === 'Bound') return { ...noteField, object };
-  const { lists, request } = deps;
-  const binding = { claim: existing, volume, request };
-  const { placement, volumes } = await predictVolumeBinding(binding, lists, signal);
-  if (placement.kind !== 'restored') return { ...noteField, object };
-  const { provide } = withRecreatedVolume(deps, volume, existing, volumes);
-  return provide === undefined ? { ...noteField, object } : { ...noteField, object, provide };
+  const prepared = { object, ...(notes.length > 0 && { note: notes.join('; ') }) };
+  if (textAt(existing, 'status', 'phase') === 'Bound') return prepared;
+  const binding = { claim: existing, volume, request: deps.request };
+  const { placement, volumes } = await predictVolumeBinding(binding, deps.lists, signal);
+  if (placement.kind !== 'restored') return prepared;
+  return { ...withRecreatedVolume(deps, volume, existing, volumes), ...prepared };
 }
 
 /** Returns a note if the existing PVC keeps its StorageClass although the recovery point has a different one. */

@@ -1,16 +1,15 @@
 /** Preflight check for a recovery point's PVCs: finds missing volumes, and unrelated ones that they would bind to. */
 import { textAt } from '../../../api/fields.ts';
 import { type KubeObject, parseRefKey } from '../../../api/object.ts';
-import { tick } from '../../../domain/base/time.ts';
+import { memoize } from '../../../domain/base/memoize.ts';
 import { mayBeSnapshotView } from '../../../domain/data/volumes/drivers.ts';
 import { isCopied } from '../../../domain/data/volumes/storage.ts';
-import { describeMissingVolume, type MissingVolume } from '../../../domain/data/volumes/volume-binding.ts';
+import { describeMissingVolume } from '../../../domain/data/volumes/volume-binding.ts';
 import { kindOf } from '../../../domain/objects/kinds.ts';
 import type { Finding } from '../../../domain/records/scenario/feasibility-finding.ts';
-import type { Cluster } from '../../../system/kube/cluster.ts';
 import type { OpenPoint } from '../../engine.ts';
 import { normalize } from '../../objects/normalize.ts';
-import { type SharedLists, sharedLists } from '../verify/shared-lists.ts';
+import type { VerificationTarget } from '../verify/shared-lists.ts';
 import { asEmptyPvc, boundTo, describeUnwantedBinding, withoutSource, withSpec } from './pre-bind.ts';
 import { ifCapturedIn, predictVolumeBinding } from './predict-binding.ts';
 
@@ -24,72 +23,60 @@ export interface VolumeCheckResult {
 
 const NO_FINDINGS: VolumeCheckResult = { needsClass: true, findings: [] };
 
-export class VolumePreflight {
-  readonly #cluster: Cluster;
-  readonly #point: OpenPoint;
-  readonly #lists: SharedLists;
-  #classes: readonly KubeObject[] | undefined;
+export const storageClassesIn = memoize((point: OpenPoint) =>
+  point.manifest.objects.flatMap(({ key }) =>
+    parseRefKey(key)?.kind === 'StorageClass' ? (point.object(key) ?? []) : [],
+  ),
+);
 
-  constructor(cluster: Cluster, point: OpenPoint) {
-    this.#cluster = cluster;
-    this.#point = point;
-    // The frozen clock caches every list for the whole check.
-    this.#lists = sharedLists(cluster, { tick: () => tick(0) });
-  }
-
-  /** @throws KubeError */
-  async check(key: string, captured: KubeObject, signal: AbortSignal): Promise<VolumeCheckResult> {
-    if (kindOf(captured) !== 'PersistentVolumeClaim') return NO_FINDINGS;
-    const { manifest } = this.#point;
-    const volume = manifest.volumes?.find(({ claim }) => claim === key);
-    const { name: region } = this.#cluster;
-    const capturedHere = ifCapturedIn(region, manifest);
-    const request = { claim: normalize(captured), volume, capturedHere, classes: this.#classesOfPoint() };
-    const { placement } = await predictVolumeBinding(request, this.#lists, signal);
-    const finding = (why: { readonly cause: string; readonly remedy: string }): Finding => ({
-      object: key,
-      reason: 'RecoveryRefuses',
-      message: why.cause,
-      remedy: why.remedy,
-    });
-    switch (placement.kind) {
-      case 'own':
-      case 'survived':
-        return { needsClass: false, findings: [], expected: boundTo(captured, placement.volume) };
-      case 'restored':
-        return { needsClass: false, findings: [], expected: captured };
-      case 'waits': {
-        const missing: MissingVolume = {
-          sourceVolume: volume?.volume,
-          name: textAt(captured, 'spec', 'volumeName'),
-          why: placement.why,
-        };
-        return {
-          needsClass: false,
-          expected: captured,
-          findings: [{ ...finding(describeMissingVolume(missing, manifest, region)), lacksVolume: true }],
-        };
-      }
-      case 'given-another':
-        return { needsClass: true, findings: [finding(describeUnwantedBinding(placement.volume, region))] };
-      case 'new':
-        break;
+/** @throws KubeError */
+export async function checkVolume(
+  key: string,
+  captured: KubeObject,
+  { point, target, lists }: VerificationTarget & { readonly point: OpenPoint },
+  signal: AbortSignal,
+): Promise<VolumeCheckResult> {
+  if (kindOf(captured) !== 'PersistentVolumeClaim') return NO_FINDINGS;
+  const [{ manifest }, { name: region }] = [point, target];
+  const volume = manifest.volumes?.find(({ claim }) => claim === key);
+  const capturedHere = ifCapturedIn(region, manifest);
+  const request = { claim: normalize(captured), volume, capturedHere, classes: storageClassesIn(point) };
+  const { placement } = await predictVolumeBinding(request, lists, signal);
+  const finding = (why: { readonly cause: string; readonly remedy: string }): Finding => ({
+    object: key,
+    reason: 'RecoveryRefuses',
+    message: why.cause,
+    remedy: why.remedy,
+  });
+  switch (placement.kind) {
+    case 'own':
+    case 'survived':
+      return { needsClass: false, findings: [], expected: boundTo(captured, placement.volume) };
+    case 'restored':
+      return { needsClass: false, findings: [], expected: captured };
+    case 'waits': {
+      const missing = {
+        sourceVolume: volume?.volume,
+        name: textAt(captured, 'spec', 'volumeName'),
+        why: placement.why,
+      };
+      const findings = [
+        { ...finding(describeMissingVolume(missing, manifest, region)), lacksVolume: true as const },
+      ];
+      return { needsClass: false, findings, expected: captured };
     }
-    const { claim } = request;
-    if (volume === undefined || !isCopied(volume))
-      return { ...NO_FINDINGS, expected: asEmptyPvc(claim, manifest).object };
-    // Only the mover fills the volume before the PVC exists.
-    const keepsSource = volume.strategy === 'Mover' && !mayBeSnapshotView(claim);
-    return {
-      ...NO_FINDINGS,
-      expected: keepsSource ? claim : withSpec(withoutSource(claim), { selector: undefined }),
-    };
+    case 'given-another':
+      return { needsClass: true, findings: [finding(describeUnwantedBinding(placement.volume, region))] };
+    case 'new':
+      break;
   }
-
-  #classesOfPoint(): readonly KubeObject[] {
-    this.#classes ??= this.#point.manifest.objects.flatMap(({ key }) =>
-      parseRefKey(key)?.kind === 'StorageClass' ? (this.#point.object(key) ?? []) : [],
-    );
-    return this.#classes;
-  }
+  const { claim } = request;
+  if (volume === undefined || !isCopied(volume))
+    return { ...NO_FINDINGS, expected: asEmptyPvc(claim, manifest).object };
+  // Only the mover fills the volume before the PVC exists.
+  const keepsSource = volume.strategy === 'Mover' && !mayBeSnapshotView(claim);
+  return {
+    ...NO_FINDINGS,
+    expected: keepsSource ? claim : withSpec(withoutSource(claim), { selector: undefined }),
+  };
 }

@@ -18,19 +18,10 @@ import {
 } from '../../../system/kube/requests.ts';
 import { PVCS } from '../../../system/kube/resource-types.ts';
 import { inParallel } from '../../../system/runtime/parallel.ts';
-import type { Regions } from '../../engine.ts';
 import { classesOf } from '../choose/snapshot-class.ts';
-import {
-  GROUP,
-  GROUP_CLASS,
-  GROUP_CONTENT,
-  type PointOwner,
-  SNAPSHOT,
-  selectorOf,
-  snapshotMetadata,
-} from '../kinds.ts';
+import { GROUP, GROUP_CLASS, GROUP_CONTENT, SNAPSHOT, selectorOf, snapshotMetadata } from '../kinds.ts';
 import type { DriverKnowledge } from './driver-knowledge.ts';
-import { isRefusal, type SnapshotRequest, type TakenSnapshot } from './snapshots.ts';
+import { isRefusal, type SnapshotRequest, type SnapshotScope, type TakenSnapshot } from './snapshots.ts';
 
 const NAME_LIMIT = 63;
 
@@ -107,10 +98,7 @@ export async function possibleGroups(
   return possible.filter((group) => group !== undefined);
 }
 
-export interface GroupContext {
-  readonly point: string;
-  readonly creator: PointOwner;
-  readonly regions: Regions;
+export interface GroupContext extends SnapshotScope {
   readonly trials: Pick<DriverKnowledge, 'supportsGroups'>;
 }
 
@@ -166,32 +154,20 @@ export async function readGroupSnapshots(
   source: Cluster,
   signal: AbortSignal,
 ): Promise<ReadonlyMap<string, KubeObject>> {
-  const results = await inParallel(groups, MAX_PARALLEL_REQUESTS, (group) =>
-    readGroup(group, source, signal),
-  );
-  return new Map(results.flatMap((members) => [...members]));
-}
-
-async function readGroup(
-  { namespace, name, members }: RequestedGroup,
-  source: Cluster,
-  signal: AbortSignal,
-): Promise<ReadonlyMap<string, KubeObject>> {
-  const ours = await membersOf({ namespace, name }, source, signal);
-  const group = ours.length === 0 ? await getOne(source, GROUP, { namespace, name }, signal) : undefined;
-  const message = textAt(group, 'status', 'error', 'message');
-  if (group !== undefined && message !== undefined)
-    return new Map(
-      members.map(({ claim }) => [objectKey(claim), { ...group, status: { error: { message } } }]),
-    );
-  return new Map(
-    members.flatMap(({ claim }) => {
-      const snapshot = ours.find(
-        (object) => textAt(object, 'spec', 'source', 'persistentVolumeClaimName') === claim.metadata.name,
-      );
-      return snapshot === undefined ? [] : [[objectKey(claim), snapshot] as const];
-    }),
-  );
+  const snapshots = new Map<string, KubeObject>();
+  await inParallel(groups, MAX_PARALLEL_REQUESTS, async ({ namespace, name, members }) => {
+    const ours = await membersOf({ namespace, name }, source, signal);
+    const group = ours.length === 0 ? await getOne(source, GROUP, { namespace, name }, signal) : undefined;
+    const message = textAt(group, 'status', 'error', 'message');
+    const failed = group && message !== undefined ? { ...group, status: { error: { message } } } : undefined;
+    for (const { claim } of members) {
+      const isOfPvc = (object: KubeObject): boolean =>
+        textAt(object, 'spec', 'source', 'persistentVolumeClaimName') === claim.metadata.name;
+      const snapshot = failed ?? ours.find(isOfPvc);
+      if (snapshot !== undefined) snapshots.set(objectKey(claim), snapshot);
+    }
+  });
+  return snapshots;
 }
 
 /** Lists the VolumeSnapshots that the controller has created for a VolumeGroupSnapshot. @throws KubeError */
@@ -207,9 +183,7 @@ export async function membersOf(
 /** Labels the VolumeGroupSnapshotContents as ours and sets their policy to Retain. @throws KubeError */
 export async function protectGroups(
   groups: readonly RequestedGroup[],
-  point: string,
-  creator: PointOwner,
-  source: Cluster,
+  { point, creator, regions: { source } }: SnapshotScope,
   signal: AbortSignal,
 ): Promise<void> {
   await inParallel(groups, MAX_PARALLEL_REQUESTS, async ({ namespace, name, members }) => {

@@ -8,12 +8,10 @@ import { objectKey } from '../../../api/object.ts';
 import { type Clock, type Millis, millis, seconds, type Tick } from '../../../domain/base/time.ts';
 import type { Log } from '../../../system/runtime/log.ts';
 import type { DatabaseCapture } from '../../databases/database-capture.ts';
-import type { Regions } from '../../engine.ts';
 import { removeGroups } from '../clean/remove-snapshots.ts';
-import type { PointOwner } from '../kinds.ts';
 import type { DriverKnowledge } from './driver-knowledge.ts';
 import { type RequestedGroup, readGroupSnapshots, requestGroupSnapshots } from './groups.ts';
-import { readSnapshots, requestSnapshots, type SnapshotRequest } from './snapshots.ts';
+import { readSnapshots, requestSnapshots, type SnapshotRequest, type SnapshotScope } from './snapshots.ts';
 import { waitForSnapshots } from './wait-for-snapshots.ts';
 
 /** The share of the timeout for groups: more than a sidecar allows one driver call, with time left for singles. */
@@ -28,11 +26,8 @@ export interface RequestedSnapshots {
   readonly singles: readonly SnapshotRequest[];
 }
 
-export interface SnapshotsRequest {
+export interface SnapshotsRequest extends SnapshotScope {
   readonly wanted: readonly SnapshotRequest[];
-  readonly point: string;
-  readonly creator: PointOwner;
-  readonly regions: Regions;
   readonly trials: Pick<DriverKnowledge, 'supportsGroups' | 'markGroupsUnsupported' | 'lateContents'>;
   readonly since: Tick;
   readonly timeout: Millis;
@@ -51,7 +46,7 @@ export async function requestAllSnapshots(
   request: SnapshotsRequest,
   signal: AbortSignal,
 ): Promise<{ readonly requested: RequestedSnapshots; readonly refused: ReadonlyMap<string, string> }> {
-  const { wanted, point, creator, regions, trials } = request;
+  const { wanted, regions, trials } = request;
   const { source } = regions;
   const groups = request.isEarlyRound === true ? [] : await requestGroupSnapshots(wanted, request, signal);
   const grouped = new Set(groups.flatMap(({ members }) => members));
@@ -68,28 +63,29 @@ export async function requestAllSnapshots(
       groups: groups.filter((group) => !failedGroups.includes(group)),
       singles: [...singles, ...members],
     },
-    refused: new Map([...refused, ...(await requestSnapshots(members, point, creator, source, signal))]),
+    refused: new Map([...refused, ...(await requestSnapshots(members, request, signal))]),
   };
 }
 
 /** The snapshot controller limits its request rate, so each other snapshot would prolong a database's pause. */
 async function requestSingles(
   singles: readonly SnapshotRequest[],
-  { point, creator, regions: { source }, clock, databases }: SnapshotsRequest,
+  request: SnapshotsRequest,
   signal: AbortSignal,
 ): Promise<ReadonlyMap<string, string>> {
+  const { clock, databases } = request;
   const locked = singles.filter(({ claim }) => databases?.isLocked(objectKey(claim)));
   const others = singles.filter((single) => !locked.includes(single));
-  const refused = await requestSnapshots(locked, point, creator, source, signal);
+  const refused = await requestSnapshots(locked, request, signal);
   if (locked.length > 0 && others.length > 0) {
-    const read = (readSignal: AbortSignal) => readSnapshots(locked, point, creator, source, readSignal);
+    const read = (readSignal: AbortSignal) => readSnapshots(locked, request, readSignal);
     const keys = locked.map(({ claim }) => objectKey(claim));
     const wait = { read, keys, isUrgent: true, since: clock.tick(), timeout: HEAD_START, clock };
     // The caller waits for the rest, and reports their problems.
     const { reached } = await waitForSnapshots({ ...wait, milestone: 'cut' }, signal);
     databases?.unlock('snapshots', (claim) => reached.has(claim));
   }
-  return new Map([...refused, ...(await requestSnapshots(others, point, creator, source, signal))]);
+  return new Map([...refused, ...(await requestSnapshots(others, request, signal))]);
 }
 
 async function groupsNotTaken(

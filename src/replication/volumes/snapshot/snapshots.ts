@@ -14,6 +14,7 @@ import { KubeError } from '../../../system/kube/errors.ts';
 import { getOne, listOf, patchNamed } from '../../../system/kube/requests.ts';
 import { isRejection } from '../../../system/request-outcome.ts';
 import { inParallel } from '../../../system/runtime/parallel.ts';
+import type { Regions } from '../../engine.ts';
 import {
   CONTENT,
   MOVER_INPUT_LABEL,
@@ -28,6 +29,13 @@ import {
 
 /** High, because fewer rounds of requests bring the snapshot times closer together. */
 const CONCURRENCY = 32;
+
+/** The recovery point for which snapshots are taken in the source region. */
+export interface SnapshotScope {
+  readonly point: string;
+  readonly creator: PointOwner;
+  readonly regions: Regions;
+}
 
 /** A PVC that needs a snapshot. */
 export interface SnapshotRequest {
@@ -62,9 +70,7 @@ export interface TakenSnapshot {
  */
 export async function requestSnapshots(
   wanted: readonly SnapshotRequest[],
-  point: string,
-  creator: PointOwner,
-  source: Cluster,
+  { point, creator, regions: { source } }: SnapshotScope,
   signal: AbortSignal,
 ): Promise<ReadonlyMap<string, string>> {
   const refusals = await inParallel(wanted, CONCURRENCY, async ({ claim, snapshotClass, isMoverInput }) => {
@@ -97,9 +103,7 @@ export const isRefusal = (error: unknown): error is KubeError =>
 /** Returns the current state of the requested snapshots, by PVC. @throws KubeError */
 export async function readSnapshots(
   wanted: readonly SnapshotRequest[],
-  point: string,
-  creator: PointOwner,
-  source: Cluster,
+  { point, creator, regions: { source } }: SnapshotScope,
   signal: AbortSignal,
 ): Promise<ReadonlyMap<string, KubeObject>> {
   const labelSelector = selectorOf(creator, 'point', point);
@@ -166,8 +170,7 @@ export function takenOf(claim: string, snapshot: KubeObject, content: KubeObject
  */
 export async function retainContents(
   taken: readonly TakenSnapshot[],
-  point: string,
-  creator: PointOwner,
+  { point, creator }: Omit<SnapshotScope, 'regions'>,
   cluster: Cluster,
   signal: AbortSignal,
 ): Promise<void> {

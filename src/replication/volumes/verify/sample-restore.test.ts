@@ -73,12 +73,13 @@ const withDriver = (name: string): KubeObject =>
 async function sampled(): Promise<SampleResult> {
   const creator = { owner: { namespace: 'dr', name: 'shop', uid: 'u1' }, store: 'file:///points' };
   const sample = {
-    manifest: { ...manifestOf(), volumes: [volume] },
+    point: manifestOf().name,
+    volumes: [volume],
     volume,
     claim,
     transforms: [],
     recovery: recovery.cluster,
-    classes: new Map<string, string>(),
+    classes: [],
     creator,
     timeout: minutes(5),
     clock,

@@ -3,11 +3,11 @@
  * deletes it. A snapshot that is reported as ready does not guarantee that a volume can be provisioned from it.
  */
 
-import { fieldsAt } from '../../../api/fields.ts';
+import { fieldsAt, omit } from '../../../api/fields.ts';
 import { type KubeObject, parseRefKey } from '../../../api/object.ts';
 import { distinctName } from '../../../api/ownership.ts';
 import type { TransformSpec } from '../../../api/v1alpha1/dr-scenario-transforms.ts';
-import { between, type Clock, formatDuration, type Millis, millis } from '../../../domain/base/time.ts';
+import { between, formatDuration, type Millis, millis } from '../../../domain/base/time.ts';
 import {
   type MissingPrerequisite,
   provisioningFailure,
@@ -22,7 +22,7 @@ import {
 } from '../../../domain/data/volumes/pvc-data-state.ts';
 import { NODE_REQUEST_LABEL } from '../../../domain/executions/health/nodes.ts';
 import { CHECK_NAMESPACE } from '../../../domain/objects/own-names.ts';
-import type { PointManifest, PointVolume } from '../../../domain/objects/point-format/point.ts';
+import type { PointVolume } from '../../../domain/objects/point-format/point.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
 import { createIfAbsent, getOne, listOf } from '../../../system/kube/requests.ts';
@@ -31,9 +31,16 @@ import { isRejection, orRejection } from '../../../system/request-outcome.ts';
 import type { Log } from '../../../system/runtime/log.ts';
 import { pollUntil } from '../../../system/runtime/poll.ts';
 import { pvcInRecovery } from '../choose/recovery-storage.ts';
-import { createImport, groupOf, removeImport, type SnapshotImport } from '../fill/import.ts';
+import { anyClassOf } from '../choose/snapshot-class.ts';
+import {
+  createImport,
+  groupOf,
+  removeImport,
+  type SnapshotCheck,
+  type SnapshotImport,
+} from '../fill/import.ts';
 import { withSnapshotSource } from '../fill/pvc-data-sources.ts';
-import { CONTENT, CSI_NODE, GROUP_CONTENT, ownerMetadataFor, type PointOwner, SNAPSHOT } from '../kinds.ts';
+import { CONTENT, CSI_NODE, GROUP_CONTENT, ownerMetadataFor, SNAPSHOT } from '../kinds.ts';
 import { discardVolumeOf } from '../persistent-volumes.ts';
 import { MAX_EVENT_MESSAGE_LENGTH, readSnapshotChain, warningsAbout } from './snapshot-chain.ts';
 
@@ -47,19 +54,15 @@ export type SampleResult =
   /** The restore could not be attempted, or timed out. */
   | { readonly kind: 'unknown'; readonly message: string };
 
-export interface Sample {
-  readonly manifest: Pick<PointManifest, 'name' | 'volumes'>;
+export interface Sample extends SnapshotCheck {
+  /** All of the recovery point, to find the members of a group. */
+  readonly volumes: readonly PointVolume[];
   readonly volume: PointVolume;
   /** The PVC in the source region. */
   readonly claim: KubeObject;
   readonly transforms: readonly TransformSpec[];
-  readonly recovery: Cluster;
-  readonly classes: ReadonlyMap<string, string>;
-  readonly creator: PointOwner;
-  readonly timeout: Millis;
   /** A provisioning error ends the wait after this long. Default: the timeout. */
   readonly refusalAfter?: Millis;
-  readonly clock: Clock;
 }
 
 /** Runs a sample restore and logs the result. */
@@ -69,7 +72,7 @@ export async function runLoggedSampleRestore(
   signal: AbortSignal,
 ): Promise<SampleResult> {
   const sampled = await runSampleRestore(sample, signal);
-  const fields = { point: sample.manifest.name, claim: sample.volume.claim, cluster: sample.recovery.name };
+  const fields = { point: sample.point, claim: sample.volume.claim, cluster: sample.recovery.name };
   if (sampled.kind === 'filled') log.info(fields, 'sample restore succeeded; its volume was deleted');
   else log.warn({ ...fields, problem: sampled.message }, 'sample restore did not succeed');
   return sampled;
@@ -92,9 +95,9 @@ export async function runSampleRestore(sample: Sample, signal: AbortSignal): Pro
     snapshot,
     content: name,
     ref: { namespace: CHECK_NAMESPACE, name },
-    marks: ownerMetadataFor(creator, 'check', sample.manifest.name),
-    snapshotClass: sample.classes.get(snapshot.driver),
-    group: groupOf(volume, sample.manifest.volumes ?? []),
+    marks: ownerMetadataFor(creator, 'check', sample.point),
+    snapshotClass: anyClassOf(snapshot.driver, sample.classes),
+    group: groupOf(volume, sample.volumes),
   };
   const transformed = pvcInRecovery(sample.claim, sample.transforms);
   const target = await sampleTargetFor(transformed, sample, signal);
@@ -108,7 +111,8 @@ export async function runSampleRestore(sample: Sample, signal: AbortSignal): Pro
   try {
     const conflict = await createImport(snapshotImport, recovery, signal);
     if (conflict !== undefined) return { kind: 'unknown', message: `${conflict.cause}: ${conflict.remedy}` };
-    const claim = await recovery.create(samplePvc(sample, transformed, name, target.node), signal);
+    const pvc = withSnapshotSource(samplePvc(transformed, snapshotImport, target.node), name, volume);
+    const claim = await recovery.create(pvc, signal);
     return await waitUntilRestored(sample, claim, snapshotImport, signal);
   } catch (error) {
     if (!(error instanceof KubeError) || !isRejection(error)) throw error;
@@ -120,26 +124,14 @@ export async function runSampleRestore(sample: Sample, signal: AbortSignal): Pro
 
 /** @param node the node to provision the volume on; undefined unless the class is WaitForFirstConsumer */
 function samplePvc(
-  { volume, manifest, creator }: Sample,
   transformed: KubeObject,
-  name: string,
+  { ref, marks }: SnapshotImport,
   node: string | undefined,
 ): KubeObject {
-  const { volumeName: _, selector: __, ...spec } = fieldsAt(transformed, 'spec') ?? {};
-  const { labels, annotations } = ownerMetadataFor(creator, 'check', manifest.name);
-  const plain = {
-    apiVersion: 'v1',
-    kind: PVCS.kind,
-    metadata: {
-      namespace: CHECK_NAMESPACE,
-      name,
-      labels,
-      // The scheduler normally sets this for a Pod, but a sample restore has no Pod.
-      annotations: { ...annotations, ...(node === undefined ? {} : { [SELECTED_NODE]: node }) },
-    },
-    spec,
-  };
-  return withSnapshotSource(plain, name, volume);
+  // The scheduler normally sets this for a Pod, but a sample restore has no Pod.
+  const annotations = { ...marks.annotations, ...(node !== undefined && { [SELECTED_NODE]: node }) };
+  const spec = omit(fieldsAt(transformed, 'spec'), ['volumeName', 'selector']);
+  return { apiVersion: 'v1', kind: PVCS.kind, metadata: { ...ref, ...marks, annotations }, spec };
 }
 
 async function waitUntilRestored(

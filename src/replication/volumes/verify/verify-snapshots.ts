@@ -9,8 +9,8 @@ import type { Cluster } from '../../../system/kube/cluster.ts';
 import { unlessUnreachable } from '../../../system/kube/errors.ts';
 import { getOne, listOf } from '../../../system/kube/requests.ts';
 import { removeVerificationLeftovers } from '../clean/verification-leftovers.ts';
-import { findUnreadableSnapshots, importForCheck, snapshotClassesByDriver } from '../fill/import.ts';
-import { CONTENT, type PointOwner, pointOf, SNAPSHOT, selectorOf } from '../kinds.ts';
+import { findUnreadableSnapshots, type SnapshotCheck } from '../fill/import.ts';
+import { CONTENT, pointOf, SNAPSHOT, SNAPSHOT_CLASS, selectorOf } from '../kinds.ts';
 import { type Confirmation, confirmation, type VerifyContext } from '../methods/method.ts';
 import { handleOf } from '../snapshot/snapshots.ts';
 import { pickSampleVolume, runLoggedSampleRestore } from './sample-restore.ts';
@@ -39,25 +39,18 @@ async function verifyIn(
   signal: AbortSignal,
 ): Promise<Confirmation> {
   const { manifest, spec, clock, creator, samples, log } = deps;
-  const { name } = manifest;
   const [cleanupError] = await removeVerificationLeftovers(creator, () => false, recovery, signal);
   if (cleanupError !== undefined) throw cleanupError;
-  const classes = await snapshotClassesByDriver(recovery, signal);
-  const imports = copied.flatMap((volume) => {
-    const snapshotImport = importForCheck(volume, name, creator, classes);
-    return snapshotImport === undefined ? [] : { ...snapshotImport, claim: volume.claim };
-  });
+  const classes = await listOf(recovery, SNAPSHOT_CLASS, {}, signal);
   const timeout = snapshotTimeoutOf(spec.replication.volumes);
-  const options = { labelSelector: selectorOf(creator, 'check', name), timeout, clock };
-  const readProblems = await findUnreadableSnapshots(imports, recovery, options, signal);
-  const unread = imports.flatMap(({ claim, content }) => {
-    const problem = readProblems.get(content);
-    return problem === undefined ? [] : [`${claim}: ${recovery.name} cannot read its snapshot: ${problem}`];
-  });
-  const problems = [...unread, ...(await missingImages(copied, name, creator, recovery, signal))];
+  const check = { point: manifest.name, creator, recovery, classes, timeout, clock };
+  const unread = [...(await findUnreadableSnapshots(copied, check, signal))].map(
+    ([claim, problem]) => `${claim}: ${recovery.name} cannot read its snapshot: ${problem}`,
+  );
+  const problems = [...unread, ...(await missingImages(copied, check, signal))];
   if (problems.length > 0) return confirmation(problems);
-  const { transforms } = spec.replication;
-  const sampling = { manifest, recovery, classes, timeout, transforms, creator, clock };
+
+  const sampling = { ...check, volumes: manifest.volumes ?? [], transforms: spec.replication.transforms };
   const keyOf = (volume: PointVolume): string => sampleKey(creator.owner, recovery.name, volume);
   const outcome: Record<keyof Confirmation, string[]> = { problems: [], warnings: [], restored: [] };
   // A successful restore with one driver proves nothing about another.
@@ -84,9 +77,7 @@ const SAMPLE_INCONCLUSIVE = 'could not verify that a volume can be restored from
  */
 async function missingImages(
   copied: readonly PointVolume[],
-  point: string,
-  creator: PointOwner,
-  recovery: Cluster,
+  { point, creator, recovery }: SnapshotCheck,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
   if (copied.every(({ image }) => image === undefined)) return [];

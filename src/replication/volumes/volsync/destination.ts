@@ -6,7 +6,7 @@ import { type Fields, fieldsAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import { FIELD_MANAGER, isOurs } from '../../../api/ownership.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
-import { between, type Clock, type Millis, type Tick } from '../../../domain/base/time.ts';
+import { between, type Tick } from '../../../domain/base/time.ts';
 import {
   buildReplicationDestination,
   type Connection,
@@ -29,11 +29,10 @@ import {
   SERVICES,
 } from '../../../system/kube/resource-types.ts';
 import { pollUntil } from '../../../system/runtime/poll.ts';
-import type { Regions } from '../../engine.ts';
 import { pvcInRecovery } from '../choose/recovery-storage.ts';
 import { classesOf } from '../choose/snapshot-class.ts';
-import { ownerMetadataFor, type PointOwner, pointOf, SNAPSHOT, SNAPSHOT_CLASS } from '../kinds.ts';
-import { orRefusal } from '../methods/method.ts';
+import { ownerMetadataFor, pointOf, SNAPSHOT, SNAPSHOT_CLASS } from '../kinds.ts';
+import { type CopyContext, orRefusal } from '../methods/method.ts';
 import { type Key, POLL_INTERVAL, replicationSourceKey } from './kinds.ts';
 
 /** Kinds that VolSync creates for each end. The next sync uses the same names and would pick up stale objects. */
@@ -44,12 +43,6 @@ export interface End {
   readonly cluster: Cluster;
   readonly kind: KindName;
   readonly key: { readonly namespace: string; readonly name: string };
-}
-
-export interface Waiting {
-  readonly clock: Pick<Clock, 'tick' | 'sleep'>;
-  readonly since: Tick;
-  readonly timeout: Millis;
 }
 
 /** The two ends of one PVC's sync. */
@@ -63,8 +56,7 @@ type Ends = readonly [origin: End, destination: End];
  */
 async function clearStaleSync(
   ends: Ends,
-  creator: PointOwner,
-  { clock, since, timeout }: Waiting,
+  { creator, clock, since, timeout }: SyncRequest,
   signal: AbortSignal,
 ): Promise<string | undefined> {
   const existing = await Promise.all([readEnd(ends[0], signal), readEnd(ends[1], signal)]);
@@ -117,15 +109,11 @@ export interface PvcToSync {
   readonly drivers: Readonly<Record<'source' | 'recovery', string | undefined>>;
 }
 
-export interface SyncRequest {
-  readonly point: string;
-  readonly claims: readonly PvcToSync[];
-  readonly spec: DRScenarioSpec;
-  readonly regions: Regions;
-  readonly creator: PointOwner;
-  readonly clock: Clock;
-  /** How long VolSync may take to start. */
-  readonly timeout: Millis;
+export interface SyncRequest extends Pick<CopyContext, 'point' | 'spec' | 'creator' | 'clock' | 'timeout'> {
+  readonly source: Cluster;
+  readonly recovery: Cluster;
+  /** When `timeout` started, which is how long VolSync may take to start. */
+  readonly since: Tick;
 }
 
 export interface Listening {
@@ -139,25 +127,23 @@ export interface Listening {
 /** @returns the listening destination, or why it is not listening. @throws KubeError */
 export function prepareDestination(
   { claim, drivers }: PvcToSync,
-  recovery: Cluster,
   request: SyncRequest,
-  since: Tick,
   signal: AbortSignal,
 ): Promise<Listening | string> {
-  const { point, spec, creator, regions, clock, timeout } = request;
+  const { point, spec, creator, source, recovery, clock, timeout, since } = request;
   const sourceKey = replicationSourceKey(claim);
   const transformed = pvcInRecovery(claim, spec.replication.transforms);
   const destinationKey = { ...sourceKey, namespace: transformed.metadata.namespace ?? sourceKey.namespace };
   const ends: Ends = [
-    { cluster: regions.source, kind: REPLICATION_SOURCE, key: sourceKey },
+    { cluster: source, kind: REPLICATION_SOURCE, key: sourceKey },
     { cluster: recovery, kind: REPLICATION_DESTINATION, key: destinationKey },
   ];
   return orRefusal(async () => {
     // Read the mover's user first: it may come from the ReplicationSource, which may be deleted below.
-    const mover = await readMoverUser(claim, regions.source, signal);
-    const conflict = await clearStaleSync(ends, creator, { ...request, since }, signal);
+    const mover = await readMoverUser(claim, source, signal);
+    const conflict = await clearStaleSync(ends, request, signal);
     if (conflict !== undefined) return conflict;
-    await ensureNamespace(destinationKey.namespace, mover, request, recovery, signal);
+    await ensureNamespace(destinationKey.namespace, mover, request, signal);
     const metadata = ownerMetadataFor(creator, 'volsync', point);
     const snapshotClass = await snapshotClassIn(recovery, drivers.recovery, spec, signal);
     const options = { user: mover.user, snapshotClass };
@@ -205,8 +191,7 @@ export async function snapshotClassIn(
 async function ensureNamespace(
   name: string,
   { isPrivileged }: VolSyncMoverUser,
-  { creator, point }: Pick<SyncRequest, 'creator' | 'point'>,
-  recovery: Cluster,
+  { creator, point, recovery }: SyncRequest,
   signal: AbortSignal,
 ): Promise<void> {
   const annotations = isPrivileged ? { [PRIVILEGED_MOVERS]: 'true' } : {};

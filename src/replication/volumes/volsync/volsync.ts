@@ -5,15 +5,14 @@
 
 import { definedFields, textAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
-import { type Instant, toRfc3339 } from '../../../domain/base/time.ts';
+import { toRfc3339 } from '../../../domain/base/time.ts';
 import { buildReplicationSource, KEEP_IMAGE_LABEL } from '../../../domain/data/volumes/volsync.ts';
 import type { PointVolume } from '../../../domain/objects/point-format/point.ts';
-import type { Cluster } from '../../../system/kube/cluster.ts';
 import { getOne, MAX_PARALLEL_REQUESTS, patchNamed } from '../../../system/kube/requests.ts';
 import { SECRETS } from '../../../system/kube/resource-types.ts';
 import { inParallel } from '../../../system/runtime/parallel.ts';
 import { CONTENT, modeOf, ownerMetadataFor, SNAPSHOT } from '../kinds.ts';
-import { orRefusal } from '../methods/method.ts';
+import { type Copies, orRefusal, type Problems } from '../methods/method.ts';
 import { retainContents, takenOf } from '../snapshot/snapshots.ts';
 import { waitForSnapshots } from '../snapshot/wait-for-snapshots.ts';
 import {
@@ -25,110 +24,82 @@ import {
   snapshotClassIn,
 } from './destination.ts';
 import { type Key, replicationSourceKey } from './kinds.ts';
-import { type SyncEnds, sourceSnapshotsOf, waitForSourceSnapshots, waitForSync } from './wait-for-sync.ts';
+import {
+  type StartedSync,
+  type SyncEnds,
+  sourceSnapshotsOf,
+  waitForSourceSnapshots,
+  waitForSync,
+} from './wait-for-sync.ts';
 
-export interface ReadySyncs {
-  /** By PVC, why it cannot be copied. */
-  readonly problems: ReadonlyMap<string, string>;
-  /** Triggers one sync for each PVC. @throws KubeError */
-  start(signal: AbortSignal): Promise<Syncs>;
-}
-
-export interface Syncs {
-  /** Not later than the instant of any copy. */
-  readonly at: Instant;
-  /** Waits until VolSync has taken its source snapshots. @returns by PVC, why it has not. @throws KubeError */
-  waitForSourceSnapshots(signal: AbortSignal): Promise<ReadonlyMap<string, string>>;
-  /** @returns by PVC, its copy or why there is none. @throws KubeError */
-  finish(signal: AbortSignal): Promise<ReadonlyMap<string, PointVolume | string>>;
-}
-
-/** Sets up a destination for each PVC; undefined without PVCs or a reachable recovery region. @throws KubeError */
-export async function prepareSyncs(
-  request: SyncRequest,
-  signal: AbortSignal,
-): Promise<ReadySyncs | undefined> {
-  const { claims, regions, clock } = request;
-  const { recovery } = regions;
-  if (claims.length === 0 || recovery === undefined) return undefined;
-  const since = clock.tick();
+/** Sets up a destination for each PVC. `start` then triggers their syncs. @throws KubeError */
+export async function prepareSyncs(claims: readonly PvcToSync[], request: SyncRequest, signal: AbortSignal) {
   const ready = await inParallel(claims, MAX_PARALLEL_REQUESTS, async (item) => ({
     ...item,
-    listening: await prepareDestination(item, recovery, request, since, signal),
-    earlierSnapshots: await sourceSnapshotsOf(replicationSourceKey(item.claim), regions.source, signal),
+    listening: await prepareDestination(item, request, signal),
+    earlierSnapshots: await sourceSnapshotsOf(replicationSourceKey(item.claim), request.source, signal),
   }));
-  return {
-    problems: new Map(
-      ready.flatMap(({ claim, listening }) =>
-        typeof listening === 'string' ? [[objectKey(claim), listening]] : [],
-      ),
+  const problems: Problems = new Map(
+    ready.flatMap(({ claim, listening }) =>
+      typeof listening === 'string' ? [[objectKey(claim), listening]] : [],
     ),
-    start: (startSignal) => startSyncs(ready, recovery, request, startSignal),
-  };
+  );
+  const start = (starting: AbortSignal) =>
+    startSyncs(ready, { ...request, since: request.clock.tick() }, starting);
+  return { problems, start };
 }
 
-interface Ready extends PvcToSync {
-  readonly listening: Listening | string;
-  readonly earlierSnapshots: readonly KubeObject[];
-}
+type Ready = PvcToSync & StartedSync & { readonly listening: Listening | string };
 
-type Started = Ready & { readonly begun: SyncEnds | string };
-
-async function startSyncs(
-  ready: readonly Ready[],
-  recovery: Cluster,
-  request: SyncRequest,
-  signal: AbortSignal,
-): Promise<Syncs> {
-  const { regions, clock } = request;
-  const [at, since] = [clock.now(), clock.tick()];
+/** @returns a `StartedCopy` whose `finish` needs nothing from the capture's own snapshots */
+async function startSyncs(ready: readonly Ready[], request: SyncRequest, signal: AbortSignal) {
+  const at = request.clock.now();
   const started = await inParallel(ready, MAX_PARALLEL_REQUESTS, async (item) => ({
     ...item,
-    begun: await start(item, recovery, request, signal),
+    begun: await trigger(item, request, signal),
   }));
   const running = started.filter(({ begun }) => typeof begun !== 'string');
   return {
     at,
-    waitForSourceSnapshots: (waitSignal) =>
-      waitForSourceSnapshots(running, { ...request, source: regions.source, since }, waitSignal),
-    finish: async (finishSignal) => {
-      const finish = async ({ claim, reason, begun }: Started): Promise<PointVolume | string> => {
-        if (typeof begun === 'string') return begun;
-        const image = await waitForSync(begun, recovery, request, since, finishSignal);
-        if (image.kind === 'failed') return image.message;
-        const kept = { namespace: begun.destinationKey.namespace, name: image.name };
-        const fields = await keepImage(claim, kept, recovery, request, finishSignal);
-        if (typeof fields === 'string') return fields;
-        return { claim: objectKey(claim), strategy: 'VolSync', reason, instant: toRfc3339(at), ...fields };
-      };
-      const entryOf = async (sync: Started) => [objectKey(sync.claim), await finish(sync)] as const;
-      return new Map(await inParallel(started, MAX_PARALLEL_REQUESTS, entryOf));
+    untilConsistent: (frozen: AbortSignal) => waitForSourceSnapshots(running, request, frozen),
+    finish: async (finishing: AbortSignal): Promise<Copies> => {
+      const copies = await inParallel(
+        started,
+        MAX_PARALLEL_REQUESTS,
+        async ({ claim: pvc, reason, begun }) => {
+          const claim = objectKey(pvc);
+          const image = typeof begun === 'string' ? begun : await waitForSync(begun, request, finishing);
+          const kept = typeof image === 'string' ? image : await keepImage(pvc, image, request, finishing);
+          const common = { claim, strategy: 'VolSync', reason, instant: toRfc3339(at) } as const;
+          return [claim, typeof kept === 'string' ? kept : { ...common, ...kept }] as const;
+        },
+      );
+      return new Map(copies);
     },
   };
 }
 
 /** @returns the ends of the sync, or why it could not be started */
-async function start(
+async function trigger(
   { claim, drivers, listening }: Ready,
-  recovery: Cluster,
-  { point, creator, regions, spec }: SyncRequest,
+  request: SyncRequest,
   signal: AbortSignal,
 ): Promise<SyncEnds | string> {
   if (typeof listening === 'string') return listening;
+  const { point, creator, source, spec } = request;
   const { destinationKey, connection, user } = listening;
   const sourceKey = replicationSourceKey(claim);
   const metadata = ownerMetadataFor(creator, 'volsync', point);
   const keySecret = sourceKey.name;
   return orRefusal(async () => {
     const snapshotClass =
-      spec.replication.volumes.snapshotClass ??
-      (await snapshotClassIn(regions.source, drivers.source, spec, signal));
+      spec.replication.volumes.snapshotClass ?? (await snapshotClassIn(source, drivers.source, spec, signal));
     const options = { user, snapshotClass };
     const input = { claim: claim.metadata.name, trigger: point, metadata, connection, keySecret, options };
     const origin = buildReplicationSource({ ...sourceKey, ...input });
-    const applied = await regions.source.apply(origin, APPLY, signal);
+    const applied = await source.apply(origin, APPLY, signal);
     const key = { namespace: destinationKey.namespace, name: connection.keySecret };
-    await copyTlsKey(key, applied, recovery, regions.source, signal);
+    await copyTlsKey(key, applied, request, signal);
     return { sourceKey, destinationKey };
   });
 }
@@ -137,8 +108,7 @@ async function start(
 async function copyTlsKey(
   key: Key,
   origin: KubeObject,
-  recovery: Cluster,
-  source: Cluster,
+  { source, recovery }: SyncRequest,
   signal: AbortSignal,
 ): Promise<void> {
   const secret = await getOne(recovery, SECRETS, key, signal);
@@ -164,8 +134,7 @@ async function copyTlsKey(
 async function keepImage(
   pvc: KubeObject,
   { namespace, name }: Key,
-  recovery: Cluster,
-  { point, creator, clock, timeout }: SyncRequest,
+  { point, creator, recovery, clock, timeout }: SyncRequest,
   signal: AbortSignal,
 ): Promise<Pick<PointVolume, 'image' | 'snapshot'> | string> {
   const { labels, annotations } = ownerMetadataFor(creator, 'point', point);
@@ -185,7 +154,7 @@ async function keepImage(
   const taken = content && takenOf(key, snapshot, content);
   const driver = textAt(content, 'spec', 'driver');
   if (taken === undefined || driver === undefined) return 'the VolSync image has no snapshot handle';
-  await retainContents([taken], point, creator, recovery, signal);
+  await retainContents([taken], { point, creator }, recovery, signal);
   const { handle, restoreSize } = taken;
   const image = `${namespace}/${name}`;
   const snapshotFields = { driver, handle, name: image, ...definedFields({ restoreSize }) };

@@ -4,14 +4,7 @@
  */
 import { arrayAt, numberAt, textAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
-import {
-  between,
-  type Clock,
-  formatDuration,
-  type Millis,
-  seconds,
-  type Tick,
-} from '../../../domain/base/time.ts';
+import { between, formatDuration, seconds, type Tick } from '../../../domain/base/time.ts';
 import {
   initialSyncProgress,
   type Overdue,
@@ -44,53 +37,39 @@ export interface SyncEnds {
   readonly destinationKey: Key;
 }
 
-export type SyncEnd =
-  /** `name` is the VolumeSnapshot in the recovery region. */
-  { readonly kind: 'image'; readonly name: string } | { readonly kind: 'failed'; readonly message: string };
-
-/** @throws KubeError */
+/** @returns the VolumeSnapshot in the recovery region, or why there is none. @throws KubeError */
 export function waitForSync(
   ends: SyncEnds,
-  recovery: Cluster,
   request: SyncRequest,
-  since: Tick,
   signal: AbortSignal,
-): Promise<SyncEnd> {
-  const { regions, point, clock, timeout } = request;
-  const { source } = regions;
+): Promise<Key | string> {
+  const { source, recovery, point, clock, timeout, since } = request;
   let progress = initialSyncProgress(since);
   let checkedAt: Tick | undefined;
-  return pollUntil<SyncEnd>({ clock, interval: POLL_INTERVAL }, signal, async () => {
+  return pollUntil<Key | string>({ clock, interval: POLL_INTERVAL }, signal, async () => {
     const [origin, destination] = await Promise.all([
       getOne(source, REPLICATION_SOURCE, ends.sourceKey, signal),
       getOne(recovery, REPLICATION_DESTINATION, ends.destinationKey, signal),
     ]);
     const state = syncState(origin, destination, point);
-    if (state.kind === 'done') return { kind: 'image', name: state.image };
-    if (state.kind === 'failed') return state;
+    if (state.kind === 'done') return { namespace: ends.destinationKey.namespace, name: state.image };
+    if (state.kind === 'failed') return state.message;
     const now = clock.tick();
     const isSending = origin !== undefined && state.moving && state.turn === 'origin';
     const isDue = isSending && (checkedAt === undefined || between(checkedAt, now) >= MOVER_CHECK_INTERVAL);
     if (isDue) checkedAt = now;
     progress = updateSyncProgress(progress, state, isDue && (await moverRuns(origin, source, signal)), now);
     const overdue = syncOverdue(progress, state, timeout, now);
-    if (overdue === undefined) return undefined;
-    const message = await describe(overdue, state, { ends, origin, source, recovery }, signal);
-    return { kind: 'failed', message };
+    return overdue && describe(overdue, state, { ...request, ...ends, origin }, signal);
   });
 }
 
-interface SyncContext {
-  readonly ends: SyncEnds;
-  readonly origin: KubeObject | undefined;
-  readonly source: Cluster;
-  readonly recovery: Cluster;
-}
+type SyncContext = SyncRequest & SyncEnds & { readonly origin: KubeObject | undefined };
 
 async function describe(
   overdue: Overdue,
   { turn, problem }: Extract<SyncState, { kind: 'waiting' }>,
-  { ends: { sourceKey, destinationKey }, origin, source, recovery }: SyncContext,
+  { sourceKey, destinationKey, origin, source, recovery }: SyncContext,
   signal: AbortSignal,
 ): Promise<string> {
   if (problem !== undefined) return problem;
@@ -124,15 +103,10 @@ async function whyNoMover(origin: KubeObject, source: Cluster, signal: AbortSign
   return 'it has no Pod; check its Events, and the VolumeSnapshot and PVC that VolSync creates for it';
 }
 
-async function jobsOf(
-  { metadata: { namespace = '', uid } }: KubeObject,
-  source: Cluster,
-  signal: AbortSignal,
-): Promise<readonly KubeObject[]> {
+async function jobsOf({ metadata }: KubeObject, source: Cluster, signal: AbortSignal) {
+  const { namespace = '', uid } = metadata;
   const jobs = await listOf(source, JOBS, { namespace }, signal);
-  return jobs.filter(({ metadata: { ownerReferences = [] } }) =>
-    ownerReferences.some((owner) => owner.uid === uid),
-  );
+  return jobs.filter((job) => job.metadata.ownerReferences?.some((owner) => owner.uid === uid));
 }
 
 function describePod(pod: KubeObject): string {
@@ -148,15 +122,6 @@ function describePod(pod: KubeObject): string {
 
 // Waits for the source snapshots that VolSync takes when it starts a sync. An application that hooks have frozen
 // stays frozen until then, and no longer.
-
-export interface SourceSnapshotWait {
-  /** The trigger of the syncs. */
-  readonly point: string;
-  readonly source: Cluster;
-  readonly clock: Pick<Clock, 'tick' | 'sleep'>;
-  readonly since: Tick;
-  readonly timeout: Millis;
-}
 
 /** A sync that has been triggered. */
 export interface StartedSync {
@@ -180,7 +145,7 @@ export async function sourceSnapshotsOf(
 /** Waits until every snapshot is taken or has failed. @returns by PVC, why it was not taken. @throws KubeError */
 export function waitForSourceSnapshots(
   syncs: readonly StartedSync[],
-  { point, source, clock, since, timeout }: SourceSnapshotWait,
+  { point, source, clock, since, timeout }: SyncRequest,
   signal: AbortSignal,
 ): Promise<ReadonlyMap<string, string>> {
   return pollUntil({ clock, interval: POLL_INTERVAL }, signal, async () => {
@@ -201,9 +166,7 @@ export function waitForSourceSnapshots(
 }
 
 type SnapshotState =
-  | { readonly kind: 'cut' }
-  | { readonly kind: 'waiting'; readonly message: string }
-  | { readonly kind: 'failed'; readonly message: string };
+  { readonly kind: 'cut' } | { readonly kind: 'waiting' | 'failed'; readonly message: string };
 
 async function readSnapshotState(
   { claim, earlierSnapshots }: StartedSync,

@@ -114,7 +114,7 @@ type Restored = Extract<MoverResult, { kind: 'Restored' }>;
  */
 export async function recordInJournal(
   result: MoverResult,
-  { pod, staged }: Pick<BusyState, 'pod' | 'staged'>,
+  { pod, staged }: Running,
   staging: Staging,
   signal: AbortSignal,
 ): Promise<MoverFailure | undefined> {
@@ -153,7 +153,7 @@ export async function recordInJournal(
 
 async function recordSuccess(
   result: Restored,
-  { pod, staged }: Pick<BusyState, 'pod' | 'staged'>,
+  { pod, staged }: Running,
   staging: Staging,
   signal: AbortSignal,
 ): Promise<void> {

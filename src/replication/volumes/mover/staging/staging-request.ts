@@ -7,7 +7,9 @@ import type { FillRequest } from '../../../engine.ts';
 import type { PointOwner } from '../../kinds.ts';
 import type { MoverDeps } from '../access.ts';
 
-export interface Staging extends FillRequest {
+export interface Staging
+  extends FillRequest,
+    Partial<Pick<StagingGoal, 'lastGood' | 'isOnlyCopy' | 'copiedAt' | 'rolledBackAt'>> {
   readonly mover: MoverDeps;
   readonly creator: PointOwner;
   /** A refresh runs in the background and within the region's limits. For the others, a DRExecution is waiting. */
@@ -23,8 +25,4 @@ export interface Staging extends FillRequest {
   readonly rpo?: Millis | undefined;
   readonly isPlannedMove?: boolean | undefined;
   readonly execution?: string | undefined;
-  readonly lastGood?: StagingGoal['lastGood'];
-  readonly isOnlyCopy?: StagingGoal['isOnlyCopy'];
-  readonly copiedAt?: StagingGoal['copiedAt'];
-  readonly rolledBackAt?: StagingGoal['rolledBackAt'];
 }
