@@ -28,10 +28,7 @@ function fit(schema: unknown, value: unknown): unknown {
     return value.length <= (numberAt(schema, 'maxLength') ?? Infinity)
       ? value
       : truncate(value, limitOf(schema));
-  if (Array.isArray(value)) {
-    const items = fieldsAt(schema, 'items');
-    return value.map((item: unknown) => fit(items, item));
-  }
+  if (Array.isArray(value)) return value.map((item: unknown) => fit(fieldsAt(schema, 'items'), item));
   if (!isFields(value)) return value;
   const properties = fieldsAt(schema, 'properties');
   const others = fieldsAt(schema, 'additionalProperties');

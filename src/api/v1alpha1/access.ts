@@ -35,19 +35,15 @@ const rule = z.object({
     .describe('Namespaces of the objective cluster whose scenarios this rule applies to.'),
   namespaces: patterns().default([]).describe('Namespaces in this region that those scenarios may protect.'),
   into: patterns().default([]).describe('Namespaces in this region that those scenarios may restore into.'),
-  hooks: z
-    .boolean()
-    .default(false)
-    .describe('Whether their hooks, and checks with `beforeDNS`, may run in those namespaces.'),
+  hooks: defaultFalse.describe(
+    'Whether their hooks, and checks with `beforeDNS`, may run in those namespaces.',
+  ),
   replicators: optionalBoolean.describe(
     'Whether they may use replicators, which run Jobs and manage CloudNativePG Clusters in those namespaces. Default: false.',
   ),
-  patches: z
-    .boolean()
-    .default(false)
-    .describe(
-      'Whether their transforms may change any field of any object restored here, and their dependency rules may name cluster-scoped objects.',
-    ),
+  patches: defaultFalse.describe(
+    'Whether their transforms may change any field of any object restored here, and their dependency rules may name cluster-scoped objects.',
+  ),
   hostnames: patterns(hostnamePattern)
     .optional()
     .describe(

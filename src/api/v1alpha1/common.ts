@@ -25,6 +25,11 @@ export const labelValue = textMatching(
   "must be the value of a label: letters, digits, '-', '_' and '.', starting and ending with a letter or digit, e.g. eu-west-1a",
   { max: 63 },
 );
+export const podSelector = z
+  .record(nonEmptyText(317), textUpTo(63))
+  .refine((labels) => Object.keys(labels).length > 0, 'must have a label')
+  .meta({ maxProperties: 16 });
+
 /** `0s`, `30s`, `5m`, `1h30m`; parsed by domain/base/time.ts. */
 export const duration = durationText();
 /** RFC 3339, written by Antipode. */

@@ -1,7 +1,15 @@
 /** What a user exchanges with a running DRExecution: `spec.control`, and the request and download of an Inspect. */
 import { z } from 'zod';
 import { dnsLabel, objectName } from './common.ts';
-import { keyedBy, listOf, nonEmptyText, optionalBoolean, textMatching, validatedBy } from './text.ts';
+import {
+  intBetween,
+  keyedBy,
+  listOf,
+  nonEmptyText,
+  optionalBoolean,
+  textMatching,
+  validatedBy,
+} from './text.ts';
 
 export const control = z
   .object({
@@ -15,10 +23,7 @@ export const control = z
     moveNames: optionalBoolean.describe(
       'Approves the DNS cutover when `dns.moment` is `OnRequest`. Each record is switched once its backend is ready.',
     ),
-    retry: z
-      .int()
-      .min(0)
-      .max(1_000_000)
+    retry: intBetween(0, 1_000_000)
       .optional()
       .describe(
         'Increase this number to retry failed steps and the steps that were skipped because of them. Has no effect on a finished execution.',

@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import { dnsLabel, objectName } from './common.ts';
 import { labelSelector } from './dr-scenario-selection.ts';
-import { listOf, optionalBoolean, textMatching, textUpTo } from './text.ts';
+import { intBetween, listOf, optionalBoolean, textMatching, textUpTo } from './text.ts';
 
 /** The value of `spec.scenario` in such an execution. */
 export const ALL_SCENARIOS = '*';
@@ -36,10 +36,7 @@ export const group = z.object({
   allNamespaces: optionalBoolean.describe(
     "Includes the scenarios of all namespaces. Allowed only in the operator's namespace.",
   ),
-  atOnce: z
-    .int()
-    .min(1)
-    .max(1000)
+  atOnce: intBetween(1, 1000)
     .optional()
     .describe(
       'How many scenarios start together. In a Failover or Test, one that has run for 30s no longer counts. Default: 10.',

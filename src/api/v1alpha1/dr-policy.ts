@@ -5,7 +5,7 @@ import { conditions, dnsLabel, timestamp } from './common.ts';
 import { drScenarioKind, drScenarioSpec } from './dr-scenario.ts';
 import { labelSelector, objectPatterns, resources } from './dr-scenario-selection.ts';
 import { AGE_COLUMN, column, type KindDefinition } from './kind-definition.ts';
-import { listOf, optionalInt, textMatching, textUpTo } from './text.ts';
+import { listOf, optionalInt, textMatching, textUpTo, validatedBy } from './text.ts';
 
 const patterns = listOf(
   1024,
@@ -27,9 +27,10 @@ const tier = z.object({
 export const drPolicySpec = z.object({
   source: source.meta({
     description: source.description,
-    'x-kubernetes-validations': [
-      { rule: 'self == oldSelf', message: 'the source region cannot be changed: create another DRPolicy' },
-    ],
+    ...validatedBy({
+      rule: 'self == oldSelf',
+      message: 'the source region cannot be changed: create another DRPolicy',
+    }),
   }),
   recovery,
   namespaces: z
@@ -175,12 +176,9 @@ export const drPolicyKind: KindDefinition<DRPolicySpec, DRPolicyStatus> = {
       '.status.conditions[?(@.type=="Ready")].status',
       'Whether the scenarios and the counts are current.',
     ),
-    ...(['Protected', 'Unprotected', 'Ignored'] as const).map((name) => ({
-      name,
-      type: 'integer' as const,
-      jsonPath: `.status.coverage.namespaces.${name.toLowerCase()}`,
-      description: `${name} namespaces.`,
-    })),
+    ...(['Protected', 'Unprotected', 'Ignored'] as const).map((name) =>
+      column(name, `.status.coverage.namespaces.${name.toLowerCase()}`, `${name} namespaces.`, 'integer'),
+    ),
     AGE_COLUMN,
   ],
 };

@@ -20,7 +20,7 @@ export const databaseProfile = z.object({
         .describe('For an embedded database: file names in the top three levels of a PVC, e.g. `*.db`.'),
       images: words.optional().describe('Image names without registry, path and tag; `*` matches any text.'),
       variables: words.optional().describe('Names of environment variables.'),
-      ports: list(z.int().min(1).max(65_535)).optional().describe('Container ports.'),
+      ports: list(portNumber).optional().describe('Container ports.'),
     })
     .optional()
     .describe(

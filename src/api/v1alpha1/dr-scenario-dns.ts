@@ -3,7 +3,17 @@
 import { z } from 'zod';
 import { hostnamePattern, patterns } from './access.ts';
 import { dnsLabel, objectName } from './common.ts';
-import { durationText, keyedBy, listOf, nonEmptyText, textMatching, textUpTo, validatedBy } from './text.ts';
+import {
+  durationText,
+  intBetween,
+  keyedBy,
+  listOf,
+  nonEmptyText,
+  textMatching,
+  textUpTo,
+  UNIQUE,
+  validatedBy,
+} from './text.ts';
 
 // The last label must start with a letter, so that a mistyped IP address is not accepted as a hostname.
 const HOST_NAME = String.raw`([a-z0-9]([-a-z0-9]*[a-z0-9])?\.)+[a-z]([-a-z0-9]*[a-z0-9])?`;
@@ -36,14 +46,12 @@ const dnsTarget = z
       .min(1)
       .optional()
       .meta({
-        'x-kubernetes-list-type': 'set',
-        'x-kubernetes-validations': [
-          {
-            rule: `self.all(a, isIP(a)) || (size(self) == 1 && self.all(a, a.matches(r'^${HOST_NAME}$')))`,
-            message:
-              'must be IP addresses only, or exactly one host name in lower case: a DNS name is either A/AAAA records or one CNAME',
-          },
-        ],
+        ...UNIQUE,
+        ...validatedBy({
+          rule: `self.all(a, isIP(a)) || (size(self) == 1 && self.all(a, a.matches(r'^${HOST_NAME}$')))`,
+          message:
+            'must be IP addresses only, or exactly one host name in lower case: a DNS name is either A/AAAA records or one CNAME',
+        }),
       })
       .describe('IP addresses (A/AAAA records) or one hostname (a CNAME record), but not both.'),
     service: z
@@ -70,10 +78,7 @@ const addressCheck = z
       .describe(
         "TCP: the address accepts a connection. HTTP, HTTPS: it answers a GET request for the record's hostname with a status below 400. None: no check.",
       ),
-    port: z
-      .int()
-      .min(1)
-      .max(65535)
+    port: portNumber
       .optional()
       .describe(
         'Default: 80 for HTTP, 443 for HTTPS. For TCP, the port of the Service, Ingress or Gateway, or else 443.',
@@ -94,10 +99,7 @@ const haveIn = (side: string, family: string): string =>
 const dnsRecord = z
   .object({
     hostname: hostname.describe('The hostname that clients use.'),
-    ttl: z
-      .int()
-      .min(1)
-      .max(86400)
+    ttl: intBetween(1, 86400)
       // A CRD default would also change existing records, whenever their manifest is applied again.
       .optional()
       .describe(

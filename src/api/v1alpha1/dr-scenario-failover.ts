@@ -1,12 +1,9 @@
 /** `spec.failover` and `spec.gitOps` of a DRScenario: what starts a failover, its safety limits, and its deployers. */
 import { z } from 'zod';
 import { objectName } from './common.ts';
-import { durationText, listOf, optionalBoolean, UNIQUE } from './text.ts';
+import { durationText, intBetween, listOf, optionalBoolean, UNIQUE } from './text.ts';
 
-export const priority = z
-  .int()
-  .min(-1_000_000)
-  .max(1_000_000)
+export const priority = intBetween(-1_000_000, 1_000_000)
   .optional()
   .describe(
     'Automatic failovers, and the scenarios of a region execution, start in order of descending priority, after their dependencies. Default: 0.',

@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import { dnsLabel, objectName } from './common.ts';
-import { keyedBy, listOf, textMatching, UNIQUE, validatedBy } from './text.ts';
+import { exactlyOneOf, keyedBy, listOf, textMatching, UNIQUE, validatedBy } from './text.ts';
 
 export const url = textMatching(
   /^https?:\/\/[^\s/@\\]+(\/[^\s\\]*)?$/,
@@ -32,10 +32,7 @@ const connectionSecret = objectName
   );
 
 /** Credentials go only to the URL in their own Secret. Otherwise, a user who can edit a scenario could redirect them. */
-const oneAddress = {
-  rule: 'has(self.url) != has(self.connectionSecret)',
-  message: 'set exactly one of url and connectionSecret',
-};
+const oneAddress = exactlyOneOf('url', 'connectionSecret');
 
 /** The formats whose alerts are triggered and resolved. */
 const INCIDENT_FORMATS = ['PagerDuty'] as const;
@@ -107,10 +104,7 @@ const receiver = z
   })
   .meta(
     validatedBy(
-      {
-        rule: 'has(self.webhook) != has(self.alertmanager)',
-        message: 'set exactly one of webhook and alertmanager',
-      },
+      exactlyOneOf('webhook', 'alertmanager'),
       {
         rule: "!has(self.alertmanager) || !has(self.order) || self.order == 'AtOnce'",
         message: 'order AfterNames is only allowed for webhooks: Alertmanager is always notified immediately',

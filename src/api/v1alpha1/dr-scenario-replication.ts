@@ -7,6 +7,7 @@ import { retention, store } from './dr-scenario-store.ts';
 import { transforms } from './dr-scenario-transforms.ts';
 import { hooks, volumes } from './dr-scenario-volumes.ts';
 import {
+  intBetween,
   listOf,
   nonEmptyText,
   optionalBoolean,
@@ -61,7 +62,7 @@ const RETAINED = ['hourly', 'daily', 'weekly', 'monthly'].map(
   (count) => `(has(self.retention.${count}) ? self.retention.${count} : 0)`,
 );
 
-export const replication = z
+const replicationFields = z
   .object({
     engine: z
       .enum(['native', 'velero'])
@@ -75,10 +76,9 @@ export const replication = z
         storageLocation: dnsLabel
           .default('default')
           .describe('Name of the BackupStorageLocation. It must point to the same bucket in both regions.'),
-        snapshotMoveData: z
-          .boolean()
-          .default(false)
-          .describe("Use Velero's data mover to copy snapshot data to the bucket."),
+        snapshotMoveData: defaultFalse.describe(
+          "Use Velero's data mover to copy snapshot data to the bucket.",
+        ),
         dataMover: textUpTo(63)
           .optional()
           .describe(
@@ -90,12 +90,7 @@ export const replication = z
     store: store.describe(
       "Where recovery points are stored. Default: the installation's store, from the chart value `store`. With `engine: velero`, the bucket of the BackupStorageLocation.",
     ),
-    keep: z
-      .int()
-      .min(1)
-      .max(100)
-      .default(DEFAULT_KEEP)
-      .describe('Number of most recent recovery points to keep.'),
+    keep: intBetween(1, 100).default(DEFAULT_KEEP).describe('Number of most recent recovery points to keep.'),
     retention: retention.describe('Additional retention rules, and a maximum age.'),
     schedule: schedule.describe(
       'Limits on when and how fast captures run. Their frequency is derived from the RPO.',
@@ -139,20 +134,8 @@ export const replication = z
         message: 'keep and the counts of retention are more than 100 points together: lower them',
       },
     ),
-  )
-  .default({
-    engine: 'native',
-    velero: { namespace: 'velero', storageLocation: 'default', snapshotMoveData: false },
-    store: {},
-    keep: DEFAULT_KEEP,
-    retention: { weekly: 0, monthly: 0 },
-    schedule: { exclusionWindows: [] },
-    standby: 'None',
-    conflicts: 'Report',
-    volumes: { strategy: 'Auto', claims: [], snapshotTimeout: '5m' },
-    transforms: [],
-    hooks: [],
-  });
+  );
+export const replication = replicationFields.default(replicationFields.parse({}));
 
 // `status.replication` and `status.graph` of a DRScenario.
 

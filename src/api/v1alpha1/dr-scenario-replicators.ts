@@ -7,6 +7,7 @@ import { s3 } from './dr-scenario-store.ts';
 import {
   durationText,
   flag,
+  intBetween,
   keyedBy,
   listOf,
   optionalInt,
@@ -52,12 +53,7 @@ const cloudNativePG = z.object({
   history: z
     .object({
       every: durationText('1m').default('1h').describe('Time between snapshots.'),
-      keep: z
-        .int()
-        .min(0)
-        .max(1000)
-        .default(24)
-        .describe('Number of snapshots to keep. With 0, none are taken.'),
+      keep: intBetween(0, 1000).default(24).describe('Number of snapshots to keep. With 0, none are taken.'),
     })
     .optional()
     .describe(

@@ -130,7 +130,7 @@ const rule = z.object({
       }),
     )
     .describe('The dependencies, which must be ready first. Set exactly one of `object` and `match`.'),
-  optional: z.boolean().default(false).describe('Suppresses the warning when a dependency does not exist.'),
+  optional: defaultFalse.describe('Suppresses the warning when a dependency does not exist.'),
 });
 
 export const readinessRule = z.object({
@@ -169,14 +169,11 @@ export const dependencies = z
     edges: listOf(128, edge)
       .default([])
       .meta({
-        'x-kubernetes-list-type': 'map',
-        'x-kubernetes-list-map-keys': ['before', 'after'],
-        'x-kubernetes-validations': [
-          {
-            rule: '!self.exists(a, a.before != a.after && self.exists(b, a.before == b.after && a.after == b.before))',
-            message: 'two edges contradict each other: A before B and B before A; remove one of them',
-          },
-        ],
+        ...keyedBy('before', 'after'),
+        ...validatedBy({
+          rule: '!self.exists(a, a.before != a.after && self.exists(b, a.before == b.after && a.after == b.before))',
+          message: 'two edges contradict each other: A before B and B before A; remove one of them',
+        }),
       })
       .describe('Explicit dependencies that cannot be inferred.'),
     rules: listOf(64, rule)

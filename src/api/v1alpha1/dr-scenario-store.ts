@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import { objectName } from './common.ts';
-import { durationText, nonEmptyText, textMatching, validatedBy } from './text.ts';
+import { durationText, intBetween, nonEmptyText, textMatching, validatedBy } from './text.ts';
 
 const storePath = textMatching(/^\/[^\0]*$/, 'must be an absolute path, e.g. /var/lib/antipode/points', {
   max: 1024,
@@ -48,10 +48,9 @@ export const s3 = z.object({
   prefix,
   region: bucketRegion.default('us-east-1').describe('Region of the bucket.'),
   endpoint: endpoint.optional().describe('Address of an S3 server that is not AWS.'),
-  forcePathStyle: z
-    .boolean()
-    .default(false)
-    .describe('Use path-style addressing, which most S3 servers other than AWS require.'),
+  forcePathStyle: defaultFalse.describe(
+    'Use path-style addressing, which most S3 servers other than AWS require.',
+  ),
   credentialsSecret: objectName
     .optional()
     .describe(
@@ -168,12 +167,7 @@ export const store = z
 export type StoreSpec = z.infer<typeof store>;
 
 const buckets = (unit: string) =>
-  z
-    .int()
-    .min(0)
-    .max(1000)
-    .default(0)
-    .describe(`Also keep the newest point of each of this many recent ${unit}.`);
+  intBetween(0, 1000).default(0).describe(`Also keep the newest point of each of this many recent ${unit}.`);
 
 /** Earlier releases stored 0 as the default. */
 const recentBuckets = (unit: string, count: number) =>

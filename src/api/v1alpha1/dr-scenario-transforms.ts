@@ -9,9 +9,9 @@ import { dnsLabel, labelValue, objectName } from './common.ts';
 import { keyedBy, listOf, nonEmptyText, optionalInt, textMatching, textUpTo, validatedBy } from './text.ts';
 
 /** A list of renames, keyed by the source name. */
-const mapping = <From extends z.ZodType, To extends z.ZodType>(from: From, to: To, most = 64) =>
+const mapping = <From extends z.ZodType, To extends z.ZodType>(from: From, to: To) =>
   listOf(
-    most,
+    64,
     z.object({
       from: from.describe('Name in the source region.'),
       to: to.describe('Name in the recovery region.'),
@@ -130,9 +130,7 @@ const transform = transformFields.meta(
 );
 export type TransformSpec = z.infer<typeof transform>;
 
-const listed = keyedBy('name');
-
-export const transforms = listOf(32, transform).default([]).meta(listed);
+export const transforms = listOf(32, transform).default([]).meta(keyedBy('name'));
 
 const frozenTransform = transformFields.extend({
   withheld: optionalInt.describe(
@@ -142,4 +140,4 @@ const frozenTransform = transformFields.extend({
 export type FrozenTransform = z.infer<typeof frozenTransform>;
 
 /** Transforms as stored in an execution's plan. They were validated with the spec, so they have no CEL rules. */
-export const frozenTransforms = listOf(32, frozenTransform).meta(listed);
+export const frozenTransforms = listOf(32, frozenTransform).meta(keyedBy('name'));

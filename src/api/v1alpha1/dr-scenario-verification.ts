@@ -1,10 +1,11 @@
 /** `spec.verification` of a DRScenario: the checks and schedule of DR tests. */
 import { z } from 'zod';
-import { dnsLabel } from './common.ts';
+import { dnsLabel, podSelector } from './common.ts';
 import { pointStatus } from './dr-scenario-points.ts';
 import {
   celText,
   durationText,
+  intBetween,
   keyedBy,
   listOf,
   nonEmptyText,
@@ -40,7 +41,7 @@ const entry = z
     )
       .optional()
       .describe('An address range outside the cluster.'),
-    port: z.int().min(1).max(65_535).describe('The TCP port.'),
+    port: portNumber.describe('The TCP port.'),
   })
   .meta(
     validatedBy({
@@ -111,12 +112,7 @@ const http = z.object({
   body: textUpTo(65_536).optional().describe('Request body. It is sent to production only with `beforeDNS`.'),
   expect: z
     .object({
-      status: z
-        .int()
-        .min(100)
-        .max(599)
-        .optional()
-        .describe('Expected status code. Default: any from 200 to 299.'),
+      status: intBetween(100, 599).optional().describe('Expected status code. Default: any from 200 to 299.'),
       bodyMatches: nonEmptyText(1024)
         .refine(
           isRegularExpression,
@@ -131,11 +127,7 @@ const http = z.object({
 
 const exec = z.object({
   namespace: dnsLabel.describe('Namespace of the Pods, with its source name.'),
-  podSelector: z
-    .record(nonEmptyText(317), textUpTo(63))
-    .refine((labels) => Object.keys(labels).length > 0, 'must have a label')
-    .meta({ maxProperties: 16 })
-    .describe('Selects the Pods. The command runs in one of them.'),
+  podSelector: podSelector.describe('Selects the Pods. The command runs in one of them.'),
   container: dnsLabel.optional().describe("Container name. Default: the Pod's first container."),
   command: listOf(64, textUpTo(4096))
     .min(1)
@@ -218,11 +210,8 @@ export const verification = z
         'Keys of the labels and annotations that each test namespace copies from its source namespace, e.g. `cost-centre`. Pod Security labels are always copied.',
       ),
     allowEgress,
-    withoutIsolation: z
-      .boolean()
-      .default(false)
-      .describe(
-        'Runs the test even if the cluster does not enforce NetworkPolicies. The restored application can then reach production.',
-      ),
+    withoutIsolation: defaultFalse.describe(
+      'Runs the test even if the cluster does not enforce NetworkPolicies. The restored application can then reach production.',
+    ),
   })
   .default({ checks: [], customResources: [], withoutIsolation: false });

@@ -1,6 +1,6 @@
 /** Volume replication and hooks in the spec and status of a DRScenario. */
 import { z } from 'zod';
-import { dnsLabel, messageText, objectName, timestamp } from './common.ts';
+import { dnsLabel, messageText, objectName, podSelector, timestamp } from './common.ts';
 import { driver, mover } from './dr-scenario-mover.ts';
 import {
   durationText,
@@ -270,11 +270,9 @@ const hook = z.object({
       'BeforeCapture: before snapshots are taken. AfterCapture: after them, even if they failed. AfterStart: when a restored container runs, until it succeeds. AfterRestore: when the restored unit is ready.',
     ),
   namespace: dnsLabel.describe('Namespace of the Pods, with its source name.'),
-  podSelector: z
-    .record(nonEmptyText(317), textUpTo(63))
-    .refine((labels) => Object.keys(labels).length > 0, 'must have a label')
-    .meta({ maxProperties: 16 })
-    .describe('Selects the Pods. The command runs in each. The hook fails if no matching Pod is running.'),
+  podSelector: podSelector.describe(
+    'Selects the Pods. The command runs in each. The hook fails if no matching Pod is running.',
+  ),
   container: dnsLabel
     .optional()
     .describe(

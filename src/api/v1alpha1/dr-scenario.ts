@@ -56,12 +56,9 @@ export const drScenarioSpec = z.object({
   verification: verification.describe('DR test schedule and checks.'),
   gitOps: gitOps.optional(),
   notify: notify.optional(),
-  suspend: z
-    .boolean()
-    .default(false)
-    .describe(
-      'Suspends captures, scheduled DR tests and automatic failover. status.graph and status.volumes preview what would be replicated. Recovery points are kept, and manual failover still works.',
-    ),
+  suspend: defaultFalse.describe(
+    'Suspends captures, scheduled DR tests and automatic failover. status.graph and status.volumes preview what would be replicated. Recovery points are kept, and manual failover still works.',
+  ),
 });
 export type DRScenarioSpec = z.infer<typeof drScenarioSpec>;
 export type DnsRecordSpec = DRScenarioSpec['dns']['records'][number];

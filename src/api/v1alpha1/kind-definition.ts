@@ -44,3 +44,8 @@ export const column = (
 ): PrinterColumn => ({ name, type, jsonPath, description });
 
 export const AGE_COLUMN = column('Age', '.metadata.creationTimestamp', 'Age of this object.', 'date');
+
+export const messageColumn = (description: string): PrinterColumn => ({
+  ...column('Message', '.status.message', description),
+  priority: 1,
+});

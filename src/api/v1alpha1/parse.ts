@@ -3,22 +3,15 @@ import type { z } from 'zod';
 import { withoutNulls } from '../fields.ts';
 import type { KubeObject } from '../object.ts';
 
-export type Parsed<Spec, Status> =
-  | {
-      readonly kind: 'valid';
-      readonly object: KubeObject;
-      readonly generation: number;
-      readonly spec: Spec;
-      /** Empty when absent, or when it was written by something that is not Antipode. */
-      readonly status: Status;
-    }
-  | {
-      readonly kind: 'invalid';
-      readonly object: KubeObject;
-      readonly generation: number;
-      readonly status: Status;
-      readonly message: string;
-    };
+export type Parsed<Spec, Status> = {
+  readonly object: KubeObject;
+  readonly generation: number;
+  /** Empty when absent, or when it was written by something that is not Antipode. */
+  readonly status: Status;
+} & (
+  | { readonly kind: 'valid'; readonly spec: Spec }
+  | { readonly kind: 'invalid'; readonly message: string }
+);
 
 interface Schemas<Spec, Status> {
   readonly spec: z.ZodType<Spec>;
@@ -53,11 +46,7 @@ function parse<Spec, Status>(object: KubeObject, schemas: Schemas<Spec, Status>)
   const written = schemas.status.safeParse(object['status'] ?? {});
   const status = written.success ? written.data : schemas.status.parse({});
   const spec = schemas.spec.safeParse(withoutNulls(object['spec']));
-  if (!spec.success) {
-    const message = spec.error.issues
-      .map((issue) => `spec.${issue.path.join('.')}: ${issue.message}`)
-      .join('; ');
-    return { kind: 'invalid', object, generation, status, message };
-  }
-  return { kind: 'valid', object, generation, spec: spec.data, status };
+  if (spec.success) return { kind: 'valid', object, generation, spec: spec.data, status };
+  const problems = spec.error.issues.map(({ path, message }) => `spec.${path.join('.')}: ${message}`);
+  return { kind: 'invalid', object, generation, status, message: problems.join('; ') };
 }

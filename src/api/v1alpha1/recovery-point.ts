@@ -8,7 +8,7 @@ import { z } from 'zod';
 import { messageText, objectName } from './common.ts';
 import { pointStatus } from './dr-scenario-points.ts';
 import { store } from './dr-scenario-store.ts';
-import { column, type KindDefinition } from './kind-definition.ts';
+import { column, type KindDefinition, messageColumn } from './kind-definition.ts';
 import { nonEmptyText, optionalBoolean, textUpTo, validatedBy } from './text.ts';
 
 /** Ensures that deleting the object first deletes its data. */
@@ -67,12 +67,6 @@ export const recoveryPointKind: KindDefinition<z.infer<typeof recoveryPointSpec>
     column('Data', '.status.data', 'PVCs with data out of all PVCs in the point.'),
     column('Size', '.status.size', 'Its size in the store.'),
     column('Kept', '.spec.keep', 'Why it is kept beyond retention.'),
-    {
-      name: 'Message',
-      type: 'string',
-      jsonPath: '.status.message',
-      description: 'Why the deletion is pending.',
-      priority: 1,
-    },
+    messageColumn('Why the deletion is pending.'),
   ],
 };

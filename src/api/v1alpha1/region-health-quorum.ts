@@ -1,7 +1,7 @@
 /** Quorum fields of a RegionHealth: the observers, their observations and votes, and the tally. */
 import { z } from 'zod';
 import { dnsLabel, labelValue, messageText, objectName, timestamp } from './common.ts';
-import { keyedBy, listOf, nonEmptyText, optionalInt, textUpTo, validatedBy } from './text.ts';
+import { intBetween, keyedBy, listOf, nonEmptyText, optionalInt, textUpTo, validatedBy } from './text.ts';
 
 export const verdict = z.enum(['Healthy', 'Degraded', 'Failed', 'Unreachable', 'Unknown']);
 
@@ -19,10 +19,7 @@ export type ObserverRef = z.infer<typeof observerRef>;
 
 export const quorumSpec = z
   .object({
-    required: z
-      .int()
-      .min(2)
-      .max(MAX_OBSERVERS + 1)
+    required: intBetween(2, MAX_OBSERVERS + 1)
       .optional()
       .describe(
         'Number of Failed votes required, counting this cluster. Must be a majority. Default: the smallest majority.',
@@ -61,7 +58,7 @@ export const sharedView = z.object({
   loss: z
     .object({
       zones: listOf(64, textUpTo(63)).describe('The failed zones.'),
-      seconds: z.int().min(0).max(2_147_483_647).describe('How long they have been continuously failed.'),
+      seconds: intBetween(0, 2_147_483_647).describe('How long they have been continuously failed.'),
     })
     .optional()
     .describe('The Failed vote. Present while the region has appeared failed for at least `failure.for`.'),

@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { access } from './access.ts';
 import { conditions, dnsLabel, duration, labelValue, messageText, objectName, timestamp } from './common.ts';
-import { AGE_COLUMN, column, type KindDefinition } from './kind-definition.ts';
+import { AGE_COLUMN, column, type KindDefinition, messageColumn } from './kind-definition.ts';
 import {
   observation,
   quorumSpec,
@@ -13,7 +13,9 @@ import {
 } from './region-health-quorum.ts';
 import {
   durationText,
+  exactlyOneOf,
   flag,
+  intBetween,
   keyedBy,
   listOf,
   nonEmptyText,
@@ -62,12 +64,7 @@ export const clusterRef = z
         'Connects without a Secret, with the identity for this region in the chart value `regionIdentities`.',
       ),
   })
-  .meta(
-    validatedBy({
-      rule: 'has(self.secretName) != has(self.endpoint)',
-      message: 'set exactly one of secretName and endpoint',
-    }),
-  );
+  .meta(validatedBy(exactlyOneOf('secretName', 'endpoint')));
 
 const httpProbe = z.object({
   url: textMatching(
@@ -77,7 +74,7 @@ const httpProbe = z.object({
   ).describe(
     'URL to GET. Redirects to the same host are followed; a redirect to another host makes the probe inconclusive.',
   ),
-  expectedStatus: listOf(16, z.int().min(100).max(599))
+  expectedStatus: listOf(16, intBetween(100, 599))
     .default([200])
     .meta(UNIQUE)
     .describe('Status codes that count as success; a redirect that is listed is not followed.'),
@@ -85,7 +82,7 @@ const httpProbe = z.object({
 
 const tcpProbe = z.object({
   host: nonEmptyText(253).describe('Name or IP address.'),
-  port: z.int().min(1).max(65535).describe('TCP port. The probe passes when the connection opens.'),
+  port: portNumber.describe('TCP port. The probe passes when the connection opens.'),
 });
 
 const probe = z
@@ -102,21 +99,23 @@ const probe = z
     http: httpProbe.optional().describe('An HTTP request.'),
     tcp: tcpProbe.optional().describe('A TCP connection.'),
   })
-  .meta(validatedBy({ rule: 'has(self.http) != has(self.tcp)', message: 'set exactly one of http and tcp' }));
+  .meta(validatedBy(exactlyOneOf('http', 'tcp')));
+
+const intOrString = (rule: string, message: string) => ({
+  'x-kubernetes-int-or-string': true,
+  ...validatedBy({ rule, message }),
+});
 
 const failure = z.object({
   zones: z
     .union([z.int(), z.string()])
     .default('100%')
-    .meta({
-      'x-kubernetes-int-or-string': true,
-      'x-kubernetes-validations': [
-        {
-          rule: "type(self) == int ? int(self) >= 1 && int(self) <= 64 : string(self).matches(r'^(100|[1-9][0-9]?)%$')",
-          message: 'must be a number of zones from 1 to 64, or a percentage from 1% to 100% in quotes',
-        },
-      ],
-    })
+    .meta(
+      intOrString(
+        "type(self) == int ? int(self) >= 1 && int(self) <= 64 : string(self).matches(r'^(100|[1-9][0-9]?)%$')",
+        'must be a number of zones from 1 to 64, or a percentage from 1% to 100% in quotes',
+      ),
+    )
     .describe(
       'How many zones (a number, or a percentage rounded up) must be failed for the region to be failed.',
     ),
@@ -140,15 +139,14 @@ const failure = z.object({
     .describe('A probe with a higher error rate over its last 20 attempts makes its zone Degraded.'),
 });
 
-const limit = z.union([z.int(), textUpTo(32)]).meta({
-  'x-kubernetes-int-or-string': true,
-  'x-kubernetes-validations': [
-    {
-      rule: "type(self) == int ? int(self) >= 1 : string(self).matches(r'^[1-9][0-9]*([.][0-9]+)?(m|[kMGTP]|[KMGTP]i)?$')",
-      message: 'must be a positive quantity, e.g. 200 for cpu or 800Gi for memory',
-    },
-  ],
-});
+const limit = z
+  .union([z.int(), textUpTo(32)])
+  .meta(
+    intOrString(
+      "type(self) == int ? int(self) >= 1 : string(self).matches(r'^[1-9][0-9]*([.][0-9]+)?(m|[kMGTP]|[KMGTP]i)?$')",
+      'must be a positive quantity, e.g. 200 for cpu or 800Gi for memory',
+    ),
+  );
 
 export const autoscaling = z.object({
   limits: z
@@ -332,12 +330,6 @@ export const regionHealthKind: KindDefinition<RegionHealthSpec, RegionHealthStat
       'Whether the API server is reachable.',
     ),
     AGE_COLUMN,
-    {
-      name: 'Message',
-      type: 'string',
-      jsonPath: '.status.message',
-      description: 'Explanation of the verdict.',
-      priority: 1,
-    },
+    messageColumn('Explanation of the verdict.'),
   ],
 };

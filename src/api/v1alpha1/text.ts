@@ -12,6 +12,11 @@ export const nonEmptyText = (max: number): z.ZodString => z.string().min(1).max(
 export const flag = z.literal(true).optional();
 export const optionalInt = z.int().optional();
 export const optionalBoolean = z.boolean().optional();
+export const defaultFalse = z.boolean().default(false);
+
+/** Both limits are included. */
+export const intBetween = (min: number, max: number): z.ZodInt => z.int().min(min).max(max);
+export const portNumber = intBetween(1, 65_535);
 
 /** Server-side apply replaces it whole, unless its metadata is {@link keyedBy} or {@link UNIQUE}. */
 export const listOf = <Item extends z.ZodType>(max: number, item: Item): z.ZodArray<Item> =>
@@ -23,11 +28,13 @@ export const keyedBy = (...keys: readonly string[]) => ({
 });
 export const validatedBy = (...rules: readonly CelRule[]) => ({ 'x-kubernetes-validations': rules });
 
+export const exactlyOneOf = (first: string, second: string): CelRule => ({
+  rule: `has(self.${first}) != has(self.${second})`,
+  message: `set exactly one of ${first} and ${second}`,
+});
+
 /** How long a text may be, in characters. */
-export interface TextLength {
-  readonly min?: number;
-  readonly max: number;
-}
+type TextLength = { readonly min?: number; readonly max: number };
 
 /**
  * A text that must match `pattern` from start to end.

@@ -3,7 +3,7 @@
  * swap, its rollback and a later undo are all this one operation. Each call does the next step, so it resumes anywhere.
  */
 
-import { at, fieldsAt, textAt } from '../../api/fields.ts';
+import { at, fieldsAt, omit, textAt } from '../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import { SCENARIO_LABEL, scenarioLabel } from '../../api/ownership.ts';
 import { parseQuantity } from '../../domain/base/quantity.ts';
@@ -12,7 +12,6 @@ import { drTestIdentity } from '../../domain/data/transforms/test-namespaces.ts'
 import { mayBeSnapshotView } from '../../domain/data/volumes/drivers.ts';
 import { DATA_ANNOTATION } from '../../domain/data/volumes/pvc-data-state.ts';
 import { namesPvc } from '../../domain/data/volumes/surviving-volume.ts';
-import { omit } from '../../replication/objects/editing.ts';
 import { normalize } from '../../replication/objects/normalize.ts';
 import { blockerFromError } from '../../replication/restore/blockers.ts';
 import { isServerError } from '../../replication/restore/dry-run/answer.ts';

@@ -84,15 +84,11 @@ export function differingFields(a: unknown, b: unknown, path = ''): readonly str
  * version is no newer than the list's. This needs no clock, so it takes precedence over timestamps.
  * @returns undefined if the versions are inconclusive
  */
-function wasListed(
-  { resourceVersions }: PointManifest,
-  key: string,
-  { metadata }: KubeObject,
-): boolean | undefined {
+function wasListed(manifest: PointManifest, key: string, { metadata }: KubeObject): boolean | undefined {
   const ref = parseRefKey(key);
   if (ref?.namespace === undefined) return undefined;
   const kind = refKey({ group: ref.group, kind: ref.kind, name: ref.namespace });
-  const listed = resourceVersions[kind];
+  const listed = manifest.resourceVersions[kind];
   if (listed === undefined || metadata.resourceVersion === undefined) return undefined;
   const order = compareVersions(metadata.resourceVersion, listed);
   return order === undefined ? undefined : order <= 0;

@@ -1,10 +1,5 @@
 /** Immutable edits of untyped objects. */
-import { type Fields, isFields } from '../../api/fields.ts';
-
-/** Returns a copy without the named fields. */
-export function omit(fields: Fields, names: readonly string[]): Fields {
-  return Object.fromEntries(Object.entries(fields).filter(([name]) => !names.includes(name)));
-}
+import { type Fields, isFields, omit } from '../../api/fields.ts';
 
 /**
  * Replaces the value at `path` with `change(value)`, or removes it if that is undefined. Does nothing if there is no

@@ -15,17 +15,17 @@ import { type ManagedFieldsEntry, managedFieldsEntries } from './managed-fields.
 
 const SELF = '.';
 
-export const intersectFields = (a: Fields, b: Fields): Fields => combined(a, b, (inA, inB) => inA && inB);
-export const unionFields = (a: Fields, b: Fields): Fields => combined(a, b, (inA, inB) => inA || inB);
-export const subtractFields = (a: Fields, b: Fields): Fields => combined(a, b, (inA, inB) => inA && !inB);
+export const intersectFields = combining((inA, inB) => inA && inB);
+export const unionFields = combining((inA, inB) => inA || inB);
+export const subtractFields = combining((inA, inB) => inA && !inB);
 
 const isEmpty = (set: Fields): boolean => Object.keys(set).length === 0;
 
 type Choice = (inA: boolean, inB: boolean) => boolean;
 
 /** The root has no path of its own, so an empty root is the empty set. */
-function combined(a: Fields, b: Fields, choose: Choice): Fields {
-  return Object.fromEntries(below(a, b, choose));
+function combining(choose: Choice): (a: Fields, b: Fields) => Fields {
+  return (a, b) => Object.fromEntries(below(a, b, choose));
 }
 
 function below(a: Fields | undefined, b: Fields | undefined, choose: Choice): readonly [string, Fields][] {
@@ -57,9 +57,9 @@ export function transferredManagedFields(
   captured: KubeObject,
 ): readonly Fields[] | undefined {
   const entries = managedFieldsEntries(live);
-  const [first, ...more] = entries.filter(isOurs);
+  const first = entries.find(isOurs);
   if (first === undefined) return undefined;
-  const owned = union([first, ...more]);
+  const owned = union(entries.filter(isOurs));
   const marks = antipodeMetadataIn(owned);
   const transferable = subtractFields(owned, marks);
   if (isEmpty(transferable)) return undefined;
@@ -100,18 +100,14 @@ export function reclaimedManagedFields(
       const followsSource =
         desired !== undefined &&
         (isTransferred(entry, live) || (listed !== undefined && isUserManager(entry.manager)));
-      return { entry, gone: followsSource ? subtractFields(entry.fieldsV1, listed ?? {}) : {} };
+      const gone = followsSource ? subtractFields(entry.fieldsV1, listed ?? {}) : {};
+      return { gone, left: { ...entry, fieldsV1: subtractFields(entry.fieldsV1, gone) } };
     });
   const isApplied = ours.every(({ operation }) => operation === 'Apply');
   if (isApplied && others.every(({ gone }) => isEmpty(gone))) return undefined;
   const taken = others.reduce<Fields>((all, { gone }) => unionFields(all, gone), union(ours));
-  const left = others.map(({ entry, gone }) => ({
-    ...entry,
-    fieldsV1: subtractFields(entry.fieldsV1, gone),
-  }));
-  return [...left, { ...first, operation: 'Apply', fieldsV1: taken }].filter(
-    ({ fieldsV1 }) => !isEmpty(fieldsV1),
-  );
+  const reclaimed = [...others.map(({ left }) => left), { ...first, operation: 'Apply', fieldsV1: taken }];
+  return reclaimed.filter(({ fieldsV1 }) => !isEmpty(fieldsV1));
 }
 
 /** An entry that is older than its object comes from the source. A write in this cluster renews its time. */

@@ -4,7 +4,7 @@
  * controller-owned objects, which their controller writes again.
  */
 
-import { arrayAt, type Fields, isFields, textAt } from '../../api/fields.ts';
+import { arrayAt, type Fields, isFields } from '../../api/fields.ts';
 import { controllerOf, type KubeObject } from '../../api/object.ts';
 import { IDENTITY_PENDING_ANNOTATION, ownMark, SCENARIO_LABEL } from '../../api/ownership.ts';
 import { STANDBY_ANNOTATION } from '../../domain/data/standby/annotation.ts';
@@ -56,10 +56,9 @@ export interface ManagedFieldsEntry extends Fields {
 /** Accepts both the compact form and an object as the API server returns it. */
 export function managedFieldsEntries(object: KubeObject): readonly ManagedFieldsEntry[] {
   return entriesOf(object).flatMap((entry) => {
-    const { fieldsV1: kept } = entry;
-    const [manager, operation] = [textAt(entry, 'manager'), textAt(entry, 'operation')];
+    const { manager, operation, fieldsV1: kept } = entry;
     const fieldsV1: unknown = typeof kept === 'string' ? JSON.parse(kept) : kept;
-    if (manager === undefined || operation === undefined || !isFields(fieldsV1)) return [];
+    if (typeof manager !== 'string' || typeof operation !== 'string' || !isFields(fieldsV1)) return [];
     return [{ ...entry, manager, operation, fieldsV1 }];
   });
 }

@@ -2,12 +2,12 @@
  * Per-kind rules for removing the fields that one cluster's API server or controllers fill in, so that another cluster
  * can fill them in again. choices.ts puts back those that a user set. Kinds without an entry need no changes.
  */
-import { at, type Fields, isFields, numberAt, textAt } from '../../api/fields.ts';
+import { at, type Fields, isFields, numberAt, omit, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { WAITED_FOR_LABEL } from '../../domain/data/volumes/pvc-data-state.ts';
 import { kindOf } from '../../domain/objects/kinds.ts';
 import type { PointFormat } from '../../domain/objects/point-format/point.ts';
-import { drop, dropEntries, edit, filtered, omit } from './editing.ts';
+import { drop, dropEntries, edit, filtered } from './editing.ts';
 
 export interface KindRule {
   readonly labels: readonly string[];
@@ -84,9 +84,7 @@ function workload(body: Fields): Fields {
 
 function cronJob(body: Fields): Fields {
   const plain = drop(body, ['spec', 'jobTemplate', 'metadata', 'creationTimestamp']);
-  return edit(plain, ['spec', 'jobTemplate'], (template) =>
-    isFields(template) ? workload(template) : template,
-  );
+  return drop(plain, ['spec', 'jobTemplate', 'spec', 'template', 'metadata', 'creationTimestamp']);
 }
 
 function service(body: Fields, format: PointFormat): Fields {
@@ -170,12 +168,10 @@ const withoutInjectedTokens = filtered((volume) => !TOKEN_VOLUME.test(textAt(vol
 
 /** Removes what scheduling and admission added to a bare Pod. The ServiceAccount token is injected again. */
 function pod(body: Fields): Fields {
-  let result = edit(body, ['spec'], (spec) => {
-    if (!isFields(spec)) return spec;
-    // `priority` and `preemptionPolicy` are computed from the class; admission refuses other values.
-    // Ephemeral containers cannot be given at creation; `serviceAccount` repeats serviceAccountName.
-    return omit(spec, ['nodeName', 'priority', 'preemptionPolicy', 'ephemeralContainers', 'serviceAccount']);
-  });
+  // `priority` and `preemptionPolicy` are computed from the class; admission refuses other values.
+  // Ephemeral containers cannot be given at creation; `serviceAccount` repeats serviceAccountName.
+  const assigned = ['nodeName', 'priority', 'preemptionPolicy', 'ephemeralContainers', 'serviceAccount'];
+  let result = edit(body, ['spec'], (spec) => (isFields(spec) ? omit(spec, assigned) : spec));
   result = edit(result, ['spec', 'volumes'], withoutInjectedTokens);
   for (const containers of ['containers', 'initContainers'])
     result = edit(result, ['spec', containers, '*', 'volumeMounts'], withoutInjectedTokens);

@@ -4,7 +4,7 @@
  * is compared and written to the other region.
  */
 
-import { definedFields } from '../../api/fields.ts';
+import { definedFields, omit } from '../../api/fields.ts';
 import type { KubeObject, OwnerReference } from '../../api/object.ts';
 import {
   CHOSEN_ANNOTATION,
@@ -18,7 +18,7 @@ import {
 } from '../../api/ownership.ts';
 import { DATA_ANNOTATION, NOT_MOVED_ANNOTATION } from '../../domain/data/volumes/pvc-data-state.ts';
 import { POINT_FORMAT, type PointFormat } from '../../domain/objects/point-format/point.ts';
-import { omit, withoutKeys } from './editing.ts';
+import { withoutKeys } from './editing.ts';
 import { ruleFor } from './normalize-kinds.ts';
 import { withoutPlatformState } from './normalize-platforms.ts';
 
@@ -93,12 +93,8 @@ function digestForm(object: KubeObject, format: PointFormat): KubeObject {
     ownerReferences: nonEmpty(ownerReferences?.map(withoutUid)),
     finalizers: nonEmpty(finalizers?.filter((finalizer) => !BUILT_IN_FINALIZERS.test(finalizer))),
   };
-  return {
-    ...body,
-    apiVersion: object.apiVersion,
-    kind: object.kind,
-    metadata: { name, ...definedFields(kept) },
-  };
+  const { apiVersion, kind } = object;
+  return { ...body, apiVersion, kind, metadata: { name, ...definedFields(kept) } };
 }
 
 function withoutUid(owner: OwnerReference): OwnerReference {

@@ -3,7 +3,7 @@
  * written concurrently. Readiness is not awaited here; that happens between units.
  */
 import { textAt } from '../../api/fields.ts';
-import { groupOf, type KubeObject, refKey } from '../../api/object.ts';
+import { groupOf, type KubeObject, ownerKeys, refKey } from '../../api/object.ts';
 import { tokenServiceAccountOf } from '../../domain/graph/selection/account-token.ts';
 import { kindOf } from '../../domain/objects/kinds.ts';
 import type { OpenPoint } from '../engine.ts';
@@ -74,10 +74,7 @@ export function writePrerequisites(
 function prerequisitesOf(object: KubeObject, crds: ReadonlyMap<string, string>): readonly string[] {
   const { namespace, ownerReferences = [] } = object.metadata;
   const inNamespace = namespace === undefined ? {} : { namespace };
-  const keys: string[] = ownerReferences.flatMap(({ apiVersion, kind, name }) => {
-    const owner = { group: groupOf(apiVersion), kind, name };
-    return [refKey(owner), refKey({ ...owner, ...inNamespace })];
-  });
+  const keys: string[] = ownerReferences.flatMap((owner) => ownerKeys(object, owner));
   if (namespace !== undefined) keys.push(`Namespace/${namespace}`);
   const account = tokenServiceAccountOf(object);
   if (account !== undefined)

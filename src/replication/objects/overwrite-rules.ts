@@ -70,11 +70,7 @@ const isOwnPvc = (
     (hasOwnCreator === true && (adoption.policy !== 'Identical' || isInFence(existing, adoption))));
 
 /** Another scenario has restored the object. It is shared if it is a copy of the same object. */
-function reuseOfShared(
-  captured: KubeObject,
-  existing: KubeObject,
-  adoption: Adoption | undefined,
-): Reuse | undefined {
+function reuseOfShared(captured: KubeObject, existing: KubeObject, adoption?: Adoption): Reuse | undefined {
   const { uid } = captured.metadata;
   const isSame =
     (uid !== undefined && existing.metadata.annotations?.[SOURCE_UID_ANNOTATION] === uid) ||
@@ -186,7 +182,7 @@ function decideNamespaced(
   const reuse = (): Reuse | undefined => reuseOf(captured, existing, adoption, context);
   // An operator's PVC must get the point's data too, so it is not left to that operator.
   if (existing.kind === 'PersistentVolumeClaim' && reuse() === 'adopt') return { kind: 'adopt', existing };
-  const rule = ACCEPT_RULES.find(({ when }) => when(existing, scenario, context, captured));
+  const rule = ACCEPT_RULES.find(({ when }) => when(existing, { ...context, scenario, captured }));
   if (rule !== undefined) return accepted(existing, rule.note?.(captured, existing));
   const shared = isNamespacePolicy(captured) ? decideShared(captured, existing, context) : undefined;
   if (shared?.kind === 'accept') return shared;
@@ -198,10 +194,8 @@ function decideNamespaced(
     adoption !== undefined &&
     isOwnPvc(captured, existing, adoption, context);
   if (shared !== undefined) return shared;
-  return {
-    kind: 'foreign',
-    owner: needsFence ? { kind: 'unfenced' } : foreignOwnerOf(captured, existing, context),
-  };
+  if (needsFence) return { kind: 'foreign', owner: { kind: 'unfenced' } };
+  return { kind: 'foreign', owner: foreignOwnerOf(captured, existing, context) };
 }
 
 const accepted = (existing: KubeObject, note: string | undefined): Decision =>
@@ -210,9 +204,7 @@ const accepted = (existing: KubeObject, note: string | undefined): Decision =>
 interface AcceptRule {
   readonly when: (
     existing: KubeObject,
-    scenario: ScenarioIdentity,
-    context: OwnershipContext,
-    captured: KubeObject,
+    known: OwnershipContext & { scenario: ScenarioIdentity; captured: KubeObject },
   ) => boolean;
   readonly note?: (captured: KubeObject, existing: KubeObject) => string | undefined;
 }
@@ -221,12 +213,12 @@ interface AcceptRule {
 const ACCEPT_RULES: readonly AcceptRule[] = [
   {
     // A controller created it from a restored object: an Ingress's Certificate, or a Database's StatefulSet.
-    when: (_, scenario, { owners = [] }) => owners.some((owner) => isOurs(owner, scenario)),
+    when: (_, { scenario, owners = [] }) => owners.some((owner) => isOurs(owner, scenario)),
     note: regeneratedSecretNote,
   },
   {
     // The same case without an owner reference: a Certificate's Secret names the Certificate in an annotation.
-    when: (existing, scenario, { owners = [], named = [], managers }) =>
+    when: (existing, { scenario, owners = [], named = [], managers }) =>
       owners.length === 0 &&
       hasSameController(existing, managers) &&
       named.some((candidate) => isOurs(candidate, scenario)),
@@ -234,7 +226,7 @@ const ACCEPT_RULES: readonly AcceptRule[] = [
   },
   {
     // A platform controller creates it in every namespace: ServiceAccounts, pull secrets, a mesh's CA certificate.
-    when: (existing, _, { owners = [], named = [], sameNameObjects = [], managers }) =>
+    when: (existing, { owners = [], named = [], sameNameObjects = [], managers }) =>
       isPlatformKind(existing) &&
       named.length === 0 &&
       owners.every(({ metadata }) => metadata.namespace === undefined) &&
@@ -243,7 +235,7 @@ const ACCEPT_RULES: readonly AcceptRule[] = [
   },
   {
     // A platform controller creates it in this namespace only, for example per team, and did so in the source too.
-    when: (existing, _, { owners = [], named = [], managers, isPrepared = false }) =>
+    when: (existing, { owners = [], named = [], managers, isPrepared = false }) =>
       isPrepared &&
       isPlatformKind(existing) &&
       named.length === 0 &&
@@ -254,7 +246,7 @@ const ACCEPT_RULES: readonly AcceptRule[] = [
   },
   {
     // The same case for a ServiceAccount that has only a name, for which Kubernetes records no manager.
-    when: (existing, _, { isPrepared = false }, captured) =>
+    when: (existing, { isPrepared = false, captured }) =>
       isPrepared && captured.kind === 'ServiceAccount' && isBare(captured) && isBare(existing),
   },
 ];
@@ -293,14 +285,10 @@ function decideShared(captured: KubeObject, existing: KubeObject, context: Owner
     : { kind: 'foreign', owner: foreignOwnerOf(captured, existing, context), why: use.why };
 }
 
-function foreignOwnerOf(
-  captured: KubeObject,
-  existing: KubeObject,
-  { owners = [] }: OwnershipContext,
-): ForeignOwner {
+function foreignOwnerOf(captured: KubeObject, existing: KubeObject, context: OwnershipContext): ForeignOwner {
   const scenario = scenarioOf(existing);
   if (scenario !== undefined) return { kind: 'scenario', name: scenario };
-  const [owner] = owners;
+  const owner = context.owners?.[0];
   if (owner !== undefined) return { kind: 'controller', name: `${owner.kind} ${owner.metadata.name}` };
   const tracker = trackerOf(existing);
   if (tracker !== undefined && existing.metadata.namespace !== undefined)

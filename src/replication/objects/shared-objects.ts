@@ -3,7 +3,7 @@
  * recovery region often has its own, from another release or with other parameters, and other applications rely on
  * them. They are therefore used unchanged whenever they pass the check for their kind. Pure.
  */
-import { arrayAt, at, textAt } from '../../api/fields.ts';
+import { arrayAt, at, omit, textAt } from '../../api/fields.ts';
 import { type KubeObject, refOf } from '../../api/object.ts';
 import { PARKED_ANNOTATION } from '../../api/ownership.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
@@ -11,7 +11,7 @@ import { isSharedByConvention } from '../../domain/executions/ownership/scenario
 import { kindOf } from '../../domain/objects/kinds.ts';
 import type { FailureExplanation } from '../apply-outcome.ts';
 import { differingFields, MAX_LISTED_FIELDS } from './compare.ts';
-import { drop, omit } from './editing.ts';
+import { drop } from './editing.ts';
 import { normalize } from './normalize.ts';
 import { findMissingBinding, findMissingGrant } from './role-coverage.ts';
 
@@ -85,10 +85,8 @@ export function checkShared(
     return { kind: 'unfit', why: { cause: `differs in ${differs}`, remedy: EXCLUDE_REMEDY } };
   const why = check(captured, existing, needs);
   if (why !== undefined) return { kind: 'unfit', why };
-  return {
-    kind: 'fits',
-    note: SUPERSET_KINDS.has(kindOf(captured)) ? undefined : usedUnchangedNote(differs),
-  };
+  if (SUPERSET_KINDS.has(kindOf(captured))) return { kind: 'fits' };
+  return { kind: 'fits', note: usedUnchangedNote(differs) };
 }
 
 /** Returns the report note for an object that is used unchanged; undefined if it matches the captured one. */
@@ -120,6 +118,7 @@ const SUPERSET_KINDS: ReadonlySet<string> = new Set([
 ]);
 
 const EXCLUDE_REMEDY = 'exclude it with resources.exclude to use the existing object';
+const repairable = (cause: string, fix: string) => ({ cause, remedy: `${fix}, or ${EXCLUDE_REMEDY}` });
 
 /** Returns the comparable content of an object, without its metadata and region-specific CA bundles. */
 function comparableContent(object: KubeObject): object {
@@ -180,27 +179,20 @@ function checkStorageClass(
 
 function checkRole(captured: KubeObject, existing: KubeObject): FailureExplanation | undefined {
   const missing = findMissingGrant(captured, existing);
-  return missing === undefined
-    ? undefined
-    : {
-        cause: `lacks a permission that the source role grants: ${missing}`,
-        remedy: `add the permission to the existing role, or ${EXCLUDE_REMEDY}`,
-      };
+  if (missing === undefined) return undefined;
+  return repairable(
+    `lacks a permission that the source role grants: ${missing}`,
+    'add the permission to the existing role',
+  );
 }
 
 function checkBinding(captured: KubeObject, existing: KubeObject): FailureExplanation | undefined {
   const missing = findMissingBinding(captured, existing);
-  return missing === undefined
-    ? undefined
-    : { cause: missing, remedy: `update the existing binding, or ${EXCLUDE_REMEDY}` };
+  return missing === undefined ? undefined : repairable(missing, 'update the existing binding');
 }
 
 function checkWebhooks(captured: KubeObject, existing: KubeObject): FailureExplanation | undefined {
-  const existingNames = new Set(arrayAt(existing, 'webhooks').map((entry) => textAt(entry, 'name')));
-  const missing = arrayAt(captured, 'webhooks')
-    .map((entry) => textAt(entry, 'name'))
-    .find((name) => !existingNames.has(name));
-  return missing === undefined
-    ? undefined
-    : { cause: `has no webhook ${missing}`, remedy: `add the webhook to it, or ${EXCLUDE_REMEDY}` };
+  const namesIn = (object: KubeObject) => arrayAt(object, 'webhooks').map((entry) => textAt(entry, 'name'));
+  const missing = namesIn(captured).find((name) => !namesIn(existing).includes(name));
+  return missing === undefined ? undefined : repairable(`has no webhook ${missing}`, 'add the webhook to it');
 }

@@ -10,6 +10,7 @@ import { createGunzip, createGzip } from 'node:zlib';
 import { extract, pack } from 'tar-stream';
 import { parseJson, textAt } from '../../api/fields.ts';
 import { type KubeObject, refOf } from '../../api/object.ts';
+import { notingErrors } from '../../system/runtime/read-limited.ts';
 import { PointDamagedError } from '../engine.ts';
 import { compactObject, withExpandedManagedFields } from '../objects/managed-fields.ts';
 import { archivePaths, isMainPath, VELERO_FORMAT_VERSION } from './layout.ts';
@@ -108,13 +109,7 @@ export async function eachObject(
     callerErrors.push(error);
     throw error;
   };
-  async function* source(): AsyncGenerator<Uint8Array> {
-    try {
-      yield* chunks;
-    } catch (error) {
-      rethrow(error);
-    }
-  }
+  const source = notingErrors(chunks, callerErrors);
   const read = async (): Promise<void> => {
     for await (const entry of tar) {
       const { name } = entry.header;
@@ -135,7 +130,7 @@ export async function eachObject(
     }
   };
   try {
-    await Promise.all([pipeline(source(), createGunzip({ chunkSize: BLOCK }), tar), read()]);
+    await Promise.all([pipeline(source, createGunzip({ chunkSize: BLOCK }), tar), read()]);
   } catch (error) {
     throw callerErrors.length > 0
       ? callerErrors[0]

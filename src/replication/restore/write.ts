@@ -6,7 +6,7 @@
  * decided again. An owned object is force-applied with its uid as a precondition, so that a replacement with the same
  * name is rejected.
  */
-import { definedFields, fieldsAt, isFields, numberAt, pick } from '../../api/fields.ts';
+import { definedFields, fieldsAt, isFields, numberAt, omit, pick } from '../../api/fields.ts';
 import { groupOf, type KubeObject, type OwnerReference } from '../../api/object.ts';
 import { FIELD_MANAGER, isOurs, SCENARIO_LABEL, scenarioLabel } from '../../api/ownership.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
@@ -21,7 +21,6 @@ import { withSecondAttempt } from '../../system/request-outcome.ts';
 import { orError } from '../../system/runtime/deadline.ts';
 import type { ApplyOutcome } from '../apply-outcome.ts';
 import { droppedChoices } from '../objects/choices.ts';
-import { omit } from '../objects/editing.ts';
 import { reclaimedManagedFields } from '../objects/field-ownership.ts';
 import { normalizeWithoutOwners } from '../objects/normalize.ts';
 import type { ScenarioName } from '../scenario.ts';

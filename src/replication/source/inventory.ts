@@ -1,6 +1,6 @@
 /** Lists every kind of a cluster once, for `scan` and a policy's coverage. It keeps no data of Secrets or ConfigMaps. */
 
-import { arrayAt, fieldsAt, isFields, pick } from '../../api/fields.ts';
+import { arrayAt, fieldsAt, isFields, omit, pick } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { fieldManagersOf } from '../../domain/graph/gitops/field-managers.ts';
 import { isInfrastructureKind, releaseOf } from '../../domain/graph/selection/cluster-components.ts';
@@ -10,7 +10,7 @@ import { KubeError } from '../../system/kube/errors.ts';
 import { isRejection } from '../../system/request-outcome.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';
 import { canonicalJson, sha256 } from '../objects/digest.ts';
-import { omit, withoutKeys } from '../objects/editing.ts';
+import { withoutKeys } from '../objects/editing.ts';
 import { isCopyable } from './source.ts';
 
 export interface InventoryScope {

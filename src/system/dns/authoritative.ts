@@ -90,7 +90,7 @@ async function queryServer(
   signal: AbortSignal,
 ): Promise<ServerReply> {
   if (address === undefined) return { kind: 'silent', message: 'has no address' };
-  return withResolver([address], timeout, signal, async (resolver) => {
+  return withResolver({ servers: [address], timeout }, signal, async (resolver) => {
     const [a, aaaa, cname] = await Promise.all([
       query(resolver.resolve4(hostname, { ttl: true })),
       query(resolver.resolve6(hostname, { ttl: true })),
@@ -121,7 +121,7 @@ async function ownershipRecordsFrom(
   signal: AbortSignal,
 ): Promise<readonly TxtOwnership[]> {
   if (address === undefined) return [];
-  return withResolver([address], timeout, signal, async (resolver) => {
+  return withResolver({ servers: [address], timeout }, signal, async (resolver) => {
     const records = await Promise.all(
       names.map(async (name) => {
         const answer = await query(resolver.resolveTxt(name));

@@ -44,17 +44,15 @@ export const isLoopbackName = (host: string): boolean => host === 'localhost' ||
 
 /**
  * Like {@link withNewResolver}, but throws the abort reason, so that a cancelled query is not taken for a server error.
- * @param servers `ip:port`; undefined selects the system's servers
  */
 export async function withResolver<T>(
-  servers: readonly string[] | undefined,
-  timeout: Millis,
+  options: ResolverOptions,
   signal: AbortSignal,
   use: (resolver: Resolver) => Promise<T>,
 ): Promise<T> {
   signal.throwIfAborted();
   try {
-    return await withNewResolver({ servers, timeout }, signal, use);
+    return await withNewResolver(options, signal, use);
   } finally {
     signal.throwIfAborted();
   }
@@ -82,20 +80,13 @@ export async function query<T>(answer: Promise<readonly T[]>): Promise<Query<T>>
 /** Resolver errors and timeouts are returned, not thrown. */
 export type HostResolver = (host: string, signal: AbortSignal) => Promise<Resolution>;
 
-interface Options {
-  /** Per query. The resolver counts as unreachable after two attempts. */
-  readonly timeout: Millis;
-  /** `ip:port` of DNS servers instead of the system's. */
-  readonly servers?: readonly string[];
-}
-
 /**
  * Resolves a hostname through the operator's system resolver, including its cache. The name may be in any zone, even a
  * private one that only this resolver knows.
  */
-export function hostResolver({ timeout, servers }: Options): HostResolver {
+export function hostResolver(options: ResolverOptions): HostResolver {
   return (host, signal) =>
-    withResolver(servers, timeout, signal, async (resolver) => {
+    withResolver(options, signal, async (resolver) => {
       const answers = await Promise.all([query(resolver.resolve4(host)), query(resolver.resolve6(host))]);
       const addresses = answers.flatMap(valuesOf);
       if (addresses.length > 0) return { kind: 'resolved', addresses };

@@ -79,14 +79,8 @@ export function proberFor(clock: Clock, network: Network): Prober {
       const isExplained = error instanceof ProbeFailure || error instanceof ProxyError;
       const timedOut = deadline?.reason instanceof DeadlineExceededError && !isExplained;
       // The timeout itself is reported instead of the error from the aborted socket.
-      if (timedOut)
-        return {
-          kind: 'failed',
-          latency,
-          reason: 'timeout',
-          message: `timed out after ${formatDuration(timeout)}`,
-        };
-      return { kind: 'failed', latency, ...explainFailure(error) };
+      const late = { reason: 'timeout', message: `timed out after ${formatDuration(timeout)}` } as const;
+      return { kind: 'failed', latency, ...(timedOut ? late : explainFailure(error)) };
     }
   };
 }

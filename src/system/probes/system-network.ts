@@ -10,9 +10,9 @@ import { bareHost, type ProxyFor } from '../../domain/base/proxy.ts';
 import { type Clock, millis } from '../../domain/base/time.ts';
 import { isLoopbackName, withNewResolver } from '../dns/resolver.ts';
 import { openTunnel } from '../kube/client/tunnel.ts';
-import { orAborted } from '../runtime/deadline.ts';
+import { orAborted, waitAtMost } from '../runtime/deadline.ts';
 import { ProbeFailure } from './failure.ts';
-import type { GetLocal, Network, SingleRequest, TcpProbe } from './network.ts';
+import type { GetLocal, Network, SingleRequest } from './network.ts';
 
 /** True if the error is about the name. Every other error is a failure of the resolver. */
 const isNameNotFound = (code: string): boolean => classifyNetworkError(code)?.category === 'dns-not-found';
@@ -72,14 +72,9 @@ async function firstAddress(resolver: Resolver, host: string, clock: Clock): Pro
 
 /** Returns the IPv4 answer if it has an address and arrives in time, otherwise the IPv6 answer. */
 async function preferIpv4(v4: Promise<Answer>, v6: Answer, clock: Clock): Promise<Answer> {
-  const settled = new AbortController();
-  // The sleep rejects only because the other answer came first.
-  const fallback = clock.sleep(IPV4_GRACE_PERIOD, settled.signal).then(
-    () => v6,
-    () => v6,
-  );
-  const answer = await Promise.race([v4, fallback]);
-  settled.abort();
+  await waitAtMost(clock, IPV4_GRACE_PERIOD, v4, new AbortController().signal);
+  // A promise that has settled wins the race against a later value.
+  const answer = await Promise.race([v4, Promise.resolve(v6)]);
   return answer.kind === 'address' ? answer : v6;
 }
 
@@ -154,25 +149,13 @@ const overTunnel =
   (to, done) =>
     buildConnector({ ...connection, port: Number(to.port) })({ ...to, httpSocket }, done);
 
-/**
- * Runs one TCP probe, which passes if the target accepts a connection.
- * Resolves when the connection is established. The attempt is cancelled when `signal` aborts.
- * @throws ProbeFailure from name resolution, or what the socket threw
- */
-async function probeTcp(probe: TcpProbe, clock: Clock, signal: AbortSignal): Promise<void> {
-  const address = await resolveHost(probe.host, clock, signal);
-  const socket = connect({ host: address, port: probe.port, signal });
-  try {
-    await once(socket, 'connect');
-  } finally {
-    socket.destroy();
-  }
-}
-
 /** @param proxyFor applies to HTTP requests. TCP probes always connect directly */
 export const systemNetwork = (clock: Clock, proxyFor?: ProxyFor): Network => ({
   request: (request, signal, read) => requestOnce({ ...request, proxyFor }, clock, signal, read),
-  connect: (target, signal) => probeTcp(target, clock, signal),
+  connect: async ({ host, port }, signal) => {
+    const socket = connect({ host: await resolveHost(host, clock, signal), port, signal });
+    await once(socket, 'connect').finally(() => socket.destroy());
+  },
 });
 
 export const getLocal: GetLocal = async (port, path, signal) => {

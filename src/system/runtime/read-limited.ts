@@ -1,4 +1,4 @@
-/** Reads a stream up to a size limit, so that a faulty peer or a wrong file cannot exhaust memory. */
+/** Reads streams from a faulty peer or a wrong file: up to a size limit, and without confusing whose error it is. */
 
 /** @returns at most `maxBytes`, and whether there was more; the rest is left unread. @throws what the stream throws */
 export async function readLimited(
@@ -14,4 +14,17 @@ export async function readLimited(
     if (length > maxBytes) break;
   }
   return { bytes: Buffer.concat(chunks, Math.min(length, maxBytes)), isTruncated: length > maxBytes };
+}
+
+/** Passes chunks on, and adds their source's error to `errors`, so that it can be told from those of the consumer. */
+export async function* notingErrors<T>(
+  source: AsyncIterable<T> | Iterable<T>,
+  errors: unknown[],
+): AsyncGenerator<T> {
+  try {
+    yield* source;
+  } catch (error) {
+    errors.push(error);
+    throw error;
+  }
 }

@@ -1,6 +1,7 @@
 /** Encrypts and decrypts files in the age format (https://age-encryption.org/v1), which the `age` command reads. */
 import { Decrypter, Encrypter } from 'age-encryption';
 import type { Keyring, RecoveryKey } from '../../domain/objects/point-format/recovery-key.ts';
+import { notingErrors } from '../runtime/read-limited.ts';
 
 type Chunks = AsyncIterable<Uint8Array>;
 
@@ -39,16 +40,8 @@ export function decrypt(encrypted: Uint8Array, keys: Keyring['keys']): Promise<U
 /** @throws DecryptionError, and whatever `encrypted` throws */
 export async function* decryptChunks(encrypted: Chunks, keys: Keyring['keys']): Chunks {
   const sourceErrors: unknown[] = [];
-  async function* source(): Chunks {
-    try {
-      yield* encrypted;
-    } catch (error) {
-      sourceErrors.push(error);
-      throw error;
-    }
-  }
   try {
-    yield* await decrypterFor(keys).decrypt(ReadableStream.from(source()));
+    yield* await decrypterFor(keys).decrypt(ReadableStream.from(notingErrors(encrypted, sourceErrors)));
   } catch (cause) {
     throw sourceErrors.length > 0
       ? sourceErrors[0]

@@ -6,6 +6,7 @@ import { Readable } from 'node:stream';
 import { textAt } from '../../api/fields.ts';
 import { minutes } from '../../domain/base/time.ts';
 import { orAborted, withinDeadline } from '../runtime/deadline.ts';
+import { notingErrors } from '../runtime/read-limited.ts';
 import { type Download, readDownload } from './limits.ts';
 import { limitedChunks, type RateLimiter } from './rate-limit.ts';
 import { retrying } from './retry.ts';
@@ -99,10 +100,8 @@ export function blobStore<Credentials extends object>(
     const name = nameOf(key);
     const client = await access.connected(signal);
     const sourceErrors: unknown[] = [];
-    const body = Readable.from(
-      paced(chunks, limiter, signal, (error) => sourceErrors.push(error)),
-      { objectMode: false },
-    );
+    const source = notingErrors(paced(chunks, limiter, signal), sourceErrors);
+    const body = Readable.from(source, { objectMode: false });
     try {
       await orAborted(client.putStream(name, body, signal), signal);
     } catch (error) {
@@ -164,16 +163,10 @@ async function* paced(
   chunks: AsyncIterable<Uint8Array>,
   limiter: RateLimiter | undefined,
   signal: AbortSignal,
-  onError: (error: unknown) => void,
 ): AsyncGenerator<Uint8Array> {
-  try {
-    for await (const chunk of chunks) {
-      signal.throwIfAborted();
-      yield* limiter === undefined ? [chunk] : limitedChunks(chunk, limiter, signal);
-    }
-  } catch (error) {
-    onError(error);
-    throw error;
+  for await (const chunk of chunks) {
+    signal.throwIfAborted();
+    yield* limiter === undefined ? [chunk] : limitedChunks(chunk, limiter, signal);
   }
 }
 

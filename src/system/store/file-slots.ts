@@ -39,11 +39,9 @@ interface Slot {
   isOverdue: boolean;
 }
 
-interface Waiter {
+interface Waiter extends PromiseWithResolvers<Slot> {
   readonly directory: string;
   readonly waitsIndefinitely: boolean;
-  readonly begin: (slot: Slot) => void;
-  readonly fail: (problem: StoreError) => void;
 }
 
 /** Returns the thread pool size that libuv derives from the environment variable UV_THREADPOOL_SIZE. */
@@ -131,15 +129,14 @@ async function acquire(
   const problem = waitsIndefinitely ? undefined : problemOf(state, directory);
   if (problem !== undefined) throw problem;
   if (hasFreeSlot(state, directory)) return newSlot(state, directory);
-  const { promise: granted, resolve: begin, reject: fail } = Promise.withResolvers<Slot>();
-  const waiter = { directory, waitsIndefinitely, begin, fail };
+  const waiter = { ...Promise.withResolvers<Slot>(), directory, waitsIndefinitely };
   state.waiting.add(waiter);
   try {
-    return await orAborted(granted, signal);
+    return await orAborted(waiter.promise, signal);
   } catch (error) {
     state.waiting.delete(waiter);
     // The slot may have been granted at the moment of the abort. If so, release it.
-    granted.then(
+    waiter.promise.then(
       (slot) => release(state, slot),
       () => undefined,
     );
@@ -155,7 +152,12 @@ function newSlot({ taken }: State, directory: string): Slot {
 
 function release(state: State, slot: Slot): void {
   state.taken.delete(slot);
-  admit(state);
+
+  for (const waiter of state.waiting) {
+    if (!hasFreeSlot(state, waiter.directory)) continue;
+    state.waiting.delete(waiter);
+    waiter.resolve(newSlot(state, waiter.directory));
+  }
 }
 
 function hasFreeSlot({ maxSlots, perDirectory, taken }: State, directory: string): boolean {
@@ -165,20 +167,12 @@ function hasFreeSlot({ maxSlots, perDirectory, taken }: State, directory: string
 const slotsOf = (taken: ReadonlySet<Slot>, directory: string): Slot[] =>
   [...taken].filter((slot) => slot.directory === directory);
 
-function admit(state: State): void {
-  for (const waiter of state.waiting) {
-    if (!hasFreeSlot(state, waiter.directory)) continue;
-    state.waiting.delete(waiter);
-    waiter.begin(newSlot(state, waiter.directory));
-  }
-}
-
 function rejectBlockedWaiters(state: State): void {
   for (const waiter of state.waiting) {
     const problem = waiter.waitsIndefinitely ? undefined : problemOf(state, waiter.directory);
     if (problem === undefined) continue;
     state.waiting.delete(waiter);
-    waiter.fail(problem);
+    waiter.reject(problem);
   }
 }
 

@@ -6,6 +6,7 @@
 
 import type { Stats } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
+import { textAt } from '../../api/fields.ts';
 import { type Millis, minutes } from '../../domain/base/time.ts';
 import type { Random } from '../runtime/backoff.ts';
 import type { FileSlots } from './file-slots.ts';
@@ -17,9 +18,8 @@ import { checkKey, checkPrefix, isSegment, type Store, StoreError, type StoreErr
 // Translates file system errors into store errors that give the cause and the fix.
 
 /** Whether `error` is a system error with one of these codes, e.g. `ENOENT`. */
-function hasCode(error: unknown, ...codes: readonly string[]): boolean {
-  return error instanceof Error && 'code' in error && codes.includes(String(error.code));
-}
+const hasCode = (error: unknown, ...codes: readonly string[]): boolean =>
+  codes.includes(textAt(error, 'code') ?? '');
 
 interface Explanation {
   readonly codes: readonly string[];

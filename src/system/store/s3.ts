@@ -6,7 +6,7 @@
 import { Agent as HttpAgent } from 'node:http';
 import { Readable } from 'node:stream';
 import type { GetObjectCommandOutput, S3, S3ClientConfig, _Object as S3Object } from '@aws-sdk/client-s3';
-import { fieldsAt, textAt } from '../../api/fields.ts';
+import { definedFields, fieldsAt, textAt } from '../../api/fields.ts';
 import type { S3StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
 import type { ProxyFor } from '../../domain/base/proxy.ts';
 import { type Clock, type Instant, instant, seconds } from '../../domain/base/time.ts';
@@ -110,8 +110,7 @@ function configOf(
   return {
     region,
     forcePathStyle,
-    ...(endpoint === undefined ? {} : { endpoint }),
-    ...(settings?.credentials === undefined ? {} : { credentials: settings.credentials }),
+    ...definedFields({ endpoint, credentials: settings?.credentials }),
     // Retries happen in retry.ts, where a signal can interrupt the backoff.
     maxAttempts: 1,
     // The signed payload hash already verifies each body. Servers that do not support trailing checksums
@@ -177,10 +176,8 @@ export function s3Store(spec: S3StoreSpec, deps: S3Deps): Store {
   };
   const sizes: NonNullable<Store['sizes']> = async (prefix, signal) => {
     checkPrefix(prefix);
-    const [place, found] = [
-      { Bucket: bucket, Prefix: folder + prefix },
-      new Map<string, number | undefined>(),
-    ];
+    const place = { Bucket: bucket, Prefix: folder + prefix };
+    const found = new Map<string, number | undefined>();
     let token: string | undefined;
     do {
       const page = await listPage(place, token, requestWith(signal));
@@ -205,10 +202,8 @@ export function s3Store(spec: S3StoreSpec, deps: S3Deps): Store {
       // SeaweedFS calls the copy of a missing object invalid, and in a versioned bucket copies its delete marker.
       if ((await getRange(from, { offset: 0, length: 1 }, signal)) === undefined) return false;
       const copy = { ...target, CopySource: encodeURI(`${bucket}/${Key}`) };
-      return (
-        (await unlessMissing(requestWith(signal)((s3, options) => s3.copyObject(copy, options)))) !==
-        undefined
-      );
+      const copied = requestWith(signal)((s3, options) => s3.copyObject(copy, options));
+      return (await unlessMissing(copied)) !== undefined;
     },
     versions: s3Versions({ bucket, folder, targetOf, requestWith }),
     serverEncryption: async (key, signal) =>
@@ -226,11 +221,8 @@ export function s3Store(spec: S3StoreSpec, deps: S3Deps): Store {
   };
 }
 
-function encryptionOf({ encryption }: S3StoreSpec): Pick<Target, 'ServerSideEncryption' | 'SSEKMSKeyId'> {
-  if (encryption === undefined) return {};
-  const { algorithm, kmsKeyId } = encryption;
-  return { ServerSideEncryption: algorithm, ...(kmsKeyId === undefined ? {} : { SSEKMSKeyId: kmsKeyId }) };
-}
+const encryptionOf = ({ encryption }: S3StoreSpec) =>
+  definedFields({ ServerSideEncryption: encryption?.algorithm, SSEKMSKeyId: encryption?.kmsKeyId });
 
 /** Runs the requests of one operation. They throw a StoreError or the signal's reason. */
 export function requester(
@@ -258,21 +250,16 @@ const unlessMissing = <T>(request: Promise<T>): Promise<T | undefined> =>
 /** The statuses for an unsupported conditional write: AWS would return 501, and others call the request invalid. */
 const UNSUPPORTED_CONDITION_STATUSES: ReadonlySet<number> = new Set([400, 405, 501]);
 
-async function createNew(
-  target: Target,
-  body: Uint8Array,
-  uploadDeps: UploadDeps,
-  signal: AbortSignal,
-): Promise<boolean> {
+async function createNew(target: Target, body: Uint8Array, deps: UploadDeps, signal: AbortSignal) {
   try {
-    await upload({ target: { ...target, IfNoneMatch: '*' }, body }, uploadDeps, signal);
+    await upload({ target: { ...target, IfNoneMatch: '*' }, body }, deps, signal);
     return true;
   } catch (error) {
     if (statusOf(sdkErrorOf(error)) === 412) return false;
     if (!UNSUPPORTED_CONDITION_STATUSES.has(statusOf(sdkErrorOf(error)) ?? 0)) throw error;
   }
   // If the error had another cause, the unconditional upload reports it again.
-  await upload({ target, body }, uploadDeps, signal);
+  await upload({ target, body }, deps, signal);
   return true;
 }
 

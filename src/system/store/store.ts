@@ -179,17 +179,8 @@ export function checkPrefix(prefix: string): void {
 /** It reads no Secret and opens no connection. */
 export function refusingStore(location: string, error: StoreError): Store {
   const refuse = (): Promise<never> => Promise.reject(error);
+  const reads = { get: refuse, getRange: refuse, list: refuse };
+  const writes = { put: refuse, putStream: refuse, create: refuse, copy: refuse, remove: refuse };
   const versions = { list: refuse, get: refuse, restore: refuse, lock: refuse };
-  return {
-    location,
-    versions,
-    put: refuse,
-    putStream: refuse,
-    create: refuse,
-    copy: refuse,
-    get: refuse,
-    getRange: refuse,
-    list: refuse,
-    remove: refuse,
-  };
+  return { location, ...reads, ...writes, versions };
 }

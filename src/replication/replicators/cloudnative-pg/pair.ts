@@ -1,6 +1,6 @@
 /** Creates the replica of a Cluster, and keeps its link, credentials and settings current. */
 import { isDeepStrictEqual } from 'node:util';
-import { arrayAt, at, fieldsAt, pick, textAt } from '../../../api/fields.ts';
+import { arrayAt, at, fieldsAt, omit, pick, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { FIELD_MANAGER, SCENARIO_LABEL, scenarioLabel } from '../../../api/ownership.ts';
 import { type CloudNativePGSpec, REPLICATOR_LABEL } from '../../../api/v1alpha1/dr-scenario-replicators.ts';
@@ -25,7 +25,6 @@ import { DEPLOYER_MANAGER } from '../../../domain/graph/gitops/deployers.ts';
 import { grantOf } from '../../../system/kube/confined-cluster.ts';
 import { createIfAbsent } from '../../../system/kube/requests.ts';
 import { objectDigest } from '../../objects/digest.ts';
-import { omit } from '../../objects/editing.ts';
 import { managedFieldsEntries } from '../../objects/managed-fields.ts';
 import { describeFailure, limitedTransforms, transformForRecovery } from '../../points/transformed-point.ts';
 import { copyCertificates, copyReferences, type Route } from './credentials.ts';

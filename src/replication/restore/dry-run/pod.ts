@@ -3,7 +3,7 @@
  * Pod webhooks check only Pods, so a dry run of the Deployment alone would miss them.
  */
 
-import { arrayAt, fieldsAt, isFields, pick, textAt } from '../../../api/fields.ts';
+import { arrayAt, fieldsAt, isFields, omit, pick, textAt } from '../../../api/fields.ts';
 import type { KubeObject, ObjectRef } from '../../../api/object.ts';
 import { boundedName } from '../../../api/ownership.ts';
 import { memberVolumes } from '../../../domain/data/workloads/joint-start.ts';
@@ -12,7 +12,6 @@ import { isCustomResource } from '../../../domain/objects/kinds.ts';
 import { labelsAt } from '../../../domain/objects/labels.ts';
 import { podTemplatesOf } from '../../../domain/objects/pod-template.ts';
 import type { PodGroup } from '../../../domain/objects/point-format/pod-record.ts';
-import { omit } from '../../objects/editing.ts';
 
 /** The maximum length of an object name that is also used as a label. */
 const MAX_NAME_LENGTH = 63;

@@ -2,7 +2,7 @@
  * Reads from both regions the facts needed to choose a replication method: the volume behind each PVC, the
  * available snapshot classes and drivers, and what Antipode is permitted to create.
  */
-import { arrayAt, at, fieldsAt, textAt } from '../../../api/fields.ts';
+import { arrayAt, at, fieldsAt, omit, textAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { millis, parseDuration } from '../../../domain/base/time.ts';
@@ -38,7 +38,6 @@ import { getOne, listIn, listOf, MAX_PARALLEL_REQUESTS, typeOf } from '../../../
 import { PERSISTENT_VOLUMES, PODS } from '../../../system/kube/resource-types.ts';
 import { inParallel } from '../../../system/runtime/parallel.ts';
 import type { Regions } from '../../engine.ts';
-import { omit } from '../../objects/editing.ts';
 import { isIntact, readHealth } from '../../points/repositories.ts';
 import {
   DRY_RUN_NAME,

@@ -2,14 +2,13 @@
  * Gives a restored PVC the data of its recovery point, by setting its data source to a VolumeSnapshot that we import
  * from the storage. This replaces the PVC's original data source, which is obsolete.
  */
-import { definedFields, fieldsAt, textAt } from '../../../api/fields.ts';
+import { definedFields, fieldsAt, omit, textAt } from '../../../api/fields.ts';
 import { type KubeObject, parseRefKey } from '../../../api/object.ts';
 import { parseQuantity } from '../../../domain/base/quantity.ts';
 import type { PointManifest, PointVolume } from '../../../domain/objects/point-format/point.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { listOf } from '../../../system/kube/requests.ts';
 import { readsOnce } from '../../../system/kube/shared-read.ts';
-import { omit } from '../../objects/editing.ts';
 import { anyClassOf } from '../choose/snapshot-class.ts';
 import {
   contentName,

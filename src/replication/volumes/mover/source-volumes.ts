@@ -2,7 +2,7 @@
  * Makes the data of a tenant's PVC readable in the mover's namespace: as a clone of a snapshot, or as a second
  * PersistentVolume for the same storage. No mover Pod and no credential ever enters the tenant's namespace.
  */
-import { arrayAt, fieldsAt, textAt } from '../../../api/fields.ts';
+import { arrayAt, fieldsAt, omit, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { parseQuantity } from '../../../domain/base/quantity.ts';
 import { type Clock, millis } from '../../../domain/base/time.ts';
@@ -24,7 +24,6 @@ import {
   SECRETS,
   STORAGE_CLASSES,
 } from '../../../system/kube/resource-types.ts';
-import { omit } from '../../objects/editing.ts';
 import { createImport } from '../fill/import.ts';
 import type { NameConflict } from '../fill/name-conflict.ts';
 import { withSnapshotSource } from '../fill/pvc-data-sources.ts';

@@ -2,7 +2,7 @@
  * Builds a PVC that gets no copied data: it is pre-bound to one specific volume or none, or it is empty. It also
  * recreates the PersistentVolume for storage that both regions can reach.
  */
-import { type Fields, fieldsAt, pick, textAt } from '../../../api/fields.ts';
+import { type Fields, fieldsAt, omit, pick, textAt } from '../../../api/fields.ts';
 import { type KubeObject, refKey } from '../../../api/object.ts';
 import { boundedName, distinctName } from '../../../api/ownership.ts';
 import { parseQuantity } from '../../../domain/base/quantity.ts';
@@ -16,7 +16,6 @@ import type { PointManifest, SourceVolume } from '../../../domain/objects/point-
 import { storageClassOf } from '../../../domain/objects/storage-class.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { PERSISTENT_VOLUMES } from '../../../system/kube/resource-types.ts';
-import { omit } from '../../objects/editing.ts';
 import { createOrFind, type NameConflict, nameConflictWith } from '../fill/name-conflict.ts';
 import { type OwnerMetadata, volumeNameOf } from '../kinds.ts';
 import type { PreparedPvc } from '../methods/method.ts';

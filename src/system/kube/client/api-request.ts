@@ -40,6 +40,16 @@ export interface ApiRequest extends Releasing {
   readonly read?: (body: AsyncIterable<Buffer>) => Promise<string>;
 }
 
+/** A repeatable GET. @param details replace the defaults */
+export const getRequest = (path: string, details: Partial<ApiRequest> = {}): ApiRequest => ({
+  verb: 'get',
+  method: 'GET',
+  path,
+  kind: path,
+  repeat: 'repeatable',
+  ...details,
+});
+
 export type ApiResponse =
   | { readonly kind: 'ok'; readonly text: string }
   /** A GET or DELETE returned 404 because the named object is missing, while its kind and path exist. */

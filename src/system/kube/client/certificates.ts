@@ -14,30 +14,29 @@ export interface Validity {
   readonly notAfter: Instant;
 }
 
-export type CertificateCheck =
-  | { readonly kind: 'checked'; readonly validity: Validity | undefined }
-  | { readonly kind: 'invalid'; readonly message: string };
-
-export function checkCertificates(kubeConfig: KubeConfig, now: Instant): CertificateCheck {
+/** @returns the validity of the client certificate if there is one, or the problem */
+export function checkCertificates(kubeConfig: KubeConfig, now: Instant): Validity | string | undefined {
   const cluster = kubeConfig.getCurrentCluster();
   const authority = bytesOf(cluster?.caFile, cluster?.caData);
   if (authority !== undefined && readCertificate(authority) === undefined)
-    return invalid('certificate-authority-data is not a PEM certificate');
+    return 'certificate-authority-data is not a PEM certificate';
   const user = kubeConfig.getCurrentUser();
   const pem = bytesOf(user?.certFile, user?.certData);
   const key = bytesOf(user?.keyFile, user?.keyData);
-  if (pem === undefined || key === undefined) return { kind: 'checked', validity: undefined };
+  if (pem === undefined || key === undefined) return undefined;
   const certificate = readCertificate(pem);
-  if (certificate === undefined) return invalid('client-certificate-data is not a PEM certificate');
-  const match = matches(certificate, key);
-  if (match === 'unreadable') return invalid('client-key-data is not a PEM private key');
-  if (match === 'different') return invalid('client-key-data does not match client-certificate-data');
+  if (certificate === undefined) return 'client-certificate-data is not a PEM certificate';
+  try {
+    if (!certificate.checkPrivateKey(createPrivateKey(key)))
+      return 'client-key-data does not match client-certificate-data';
+  } catch {
+    return 'client-key-data is not a PEM private key';
+  }
   const validity = {
     notBefore: instant(+certificate.validFromDate),
     notAfter: instant(+certificate.validToDate),
   };
-  const problem = validityProblem(validity, now);
-  return problem === undefined ? { kind: 'checked', validity } : invalid(problem);
+  return validityProblem(validity, now) ?? validity;
 }
 
 /** Returns why the certificate is invalid at `now`, or undefined if it is valid. */
@@ -47,8 +46,6 @@ export function validityProblem(validity: Validity, now: Instant): string | unde
     return `the client certificate is not valid before ${toRfc3339(validity.notBefore)}`;
   return undefined;
 }
-
-const invalid = (message: string): CertificateCheck => ({ kind: 'invalid', message });
 
 function bytesOf(file: string | undefined, data: string | undefined): Buffer | undefined {
   if (file !== undefined && file !== '') return readFileSync(file);
@@ -61,14 +58,6 @@ function readCertificate(pem: Buffer): X509Certificate | undefined {
     return new X509Certificate(pem);
   } catch {
     return undefined;
-  }
-}
-
-function matches(certificate: X509Certificate, key: Buffer): 'same' | 'different' | 'unreadable' {
-  try {
-    return certificate.checkPrivateKey(createPrivateKey(key)) ? 'same' : 'different';
-  } catch {
-    return 'unreadable';
   }
 }
 

@@ -5,13 +5,13 @@ import type { KubeObject } from '../../../api/object.ts';
 import { instant } from '../../../domain/base/time.ts';
 import type { Log } from '../../runtime/log.ts';
 import { createSlots } from '../../runtime/slots.ts';
-import type { Cluster, RemoveOptions, ResourceType } from '../cluster.ts';
+import type { Cluster, ListOptions, RemoveOptions, ResourceType } from '../cluster.ts';
 import { type Key, keyText } from '../controller/reconciler.ts';
 import { KubeError } from '../errors.ts';
 import { unlessCode } from '../requests.ts';
 import { DEFAULT_INFORMER_TIMING, type InformerTiming, startInformer } from '../watch/informer.ts';
 import { watchLog } from '../watch/watch-log.ts';
-import type { ApiRequest } from './api-request.ts';
+import { type ApiRequest, getRequest } from './api-request.ts';
 import { createDiscovery } from './discovery.ts';
 import { attach, exec } from './exec.ts';
 import type { Connection } from './kubeconfig.ts';
@@ -83,6 +83,11 @@ export function createCluster(connection: Connection, options: ClusterOptions): 
     return type;
   };
 
+  const offloading = <Options extends ListOptions>({ transform = (object) => object, ...rest }: Options) => ({
+    ...rest,
+    transform: (object: KubeObject) => transform(offload(object)),
+  });
+
   const apply: Cluster['apply'] = async (object, how, signal) => {
     const { fieldManager, force = false, dryRun, subresource, isUrgent } = how;
     const type = await typeOf('apply', object, signal);
@@ -104,10 +109,8 @@ export function createCluster(connection: Connection, options: ClusterOptions): 
       const response = await transport.call(request, signal);
       return response.kind === 'ok' ? objectFrom(request, response.text) : undefined;
     },
-    list: (type, selection, signal) => {
-      const { transform = (object) => object } = selection;
-      return listAll(transport, type, selection, pageSize, signal, (object) => transform(offload(object)));
-    },
+    list: (type, selection, signal) =>
+      listAll(transport, type, { ...offloading(selection), pageSize }, signal),
     apply: (object, how, signal) => {
       const write = (): Promise<KubeObject> => apply(object, how, signal);
       return how.subresource === 'status'
@@ -131,15 +134,14 @@ export function createCluster(connection: Connection, options: ClusterOptions): 
     },
     remove: (type, key, signal, how) => remove(transport, type, key, how ?? {}, signal),
     putSubresource: async (type, key, { subresource, body, timeout, isRelease }, signal) => {
-      const request = {
-        ...requestFor('update', 'PUT', type, key, `/${subresource}`),
+      const request = requestFor('update', 'PUT', type, key, `/${subresource}`);
+      const details = {
         accept: '*/*',
         isRelease,
+        body: bodyOf(body),
+        ...definedFields({ deadline: timeout }),
       };
-      await transport.call(
-        { ...request, body: bodyOf(body), ...definedFields({ deadline: timeout }) },
-        signal,
-      );
+      await transport.call({ ...request, ...details }, signal);
     },
     throttledResponses: () => transport.throttledResponses(),
     exec: (pod, request, signal) => exec({ ...options, transport }, pod, request, signal),
@@ -147,30 +149,25 @@ export function createCluster(connection: Connection, options: ClusterOptions): 
     proxyToService: (request, signal) => proxyToService(transport, request, signal),
     // Every response has a Date header, whatever its status.
     time: async (signal) => {
-      const { date = '' } = await transport.pass({ ...getRequest('/version'), repeat: 'once' }, 1, signal);
+      const { date = '' } = await transport.pass(getRequest('/version', { repeat: 'once' }), 1, signal);
       const moment = Date.parse(date);
       return Number.isNaN(moment) ? undefined : instant(moment);
     },
     raw: async (path, signal, how) => {
-      const answer = await transport.call({ ...getRequest(path), accept: '*/*', ...how }, signal);
+      const answer = await transport.call(getRequest(path, { accept: '*/*', ...how }), signal);
       if (answer.kind === 'ok') return answer.text;
-      throw new KubeError('NotFound', `${cluster}: cannot get ${path}: no such object`, {
-        cluster,
-        status: 404,
-      });
+      const message = `${cluster}: cannot get ${path}: no such object`;
+      throw new KubeError('NotFound', message, { cluster, status: 404 });
     },
     informer: (type, informerOptions, signal) => {
       const timing = options.informerTiming ?? DEFAULT_INFORMER_TIMING;
       // The informer does its own retries, and each attempt to reach a lost region costs a TLS handshake.
-      const list = (listSignal: AbortSignal, change: (object: KubeObject) => KubeObject) =>
-        listAll(transport, type, { ...informerOptions, attempts: 1 }, pageSize, listSignal, change);
-      const until = { signal, closed: closed.signal };
+      const list = (listSignal: AbortSignal, transform: (object: KubeObject) => KubeObject) =>
+        listAll(transport, type, { ...informerOptions, attempts: 1, pageSize, transform }, listSignal);
       const { transform = withoutManagedFields } = informerOptions;
-      const offloading = {
-        ...informerOptions,
-        transform: (object: KubeObject) => transform(offload(object)),
-      };
-      return startInformer({ ...options, log, transport, timing, list }, type, offloading, until);
+      const watched = offloading({ ...informerOptions, transform });
+      const until = { signal, closed: closed.signal };
+      return startInformer({ ...options, log, transport, timing, list }, type, watched, until);
     },
     renew: (renewed) => transport.renew(renewed),
     close: async () => {
@@ -202,14 +199,6 @@ function requestFor(
   const name = type.namespaced ? keyText(key) : key.name;
   return { verb, method, path: objectPath(type, key) + suffix, kind: type.kind, name, repeat: 'repeatable' };
 }
-
-const getRequest = (path: string): ApiRequest => ({
-  verb: 'get',
-  method: 'GET',
-  path,
-  kind: path,
-  repeat: 'repeatable',
-});
 
 const bodyOf = (value: object, contentType = 'application/json') => ({
   contentType,

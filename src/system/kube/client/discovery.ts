@@ -7,6 +7,7 @@ import { arrayAt, type Fields, textAt, textsAt } from '../../../api/fields.ts';
 import { groupOf } from '../../../api/object.ts';
 import type { DiscoverOptions, FailedApi, ResourceType } from '../cluster.ts';
 import { KubeError } from '../errors.ts';
+import { getRequest } from './api-request.ts';
 import { malformed } from './status-error.ts';
 import type { Transport } from './transport.ts';
 import { parseFields } from './wire.ts';
@@ -87,14 +88,8 @@ async function discoverAll(transport: Transport, signal: AbortSignal): Promise<D
   return { types: documents.flatMap(typesIn), failed: documents.flatMap(staleApis) };
 }
 
-async function fetchDocument(
-  transport: Transport,
-  path: string,
-  accept: string,
-  signal: AbortSignal,
-): Promise<Fields> {
-  const request = { ...DISCOVERY, method: 'GET', path, accept, repeat: 'repeatable' } as const;
-  const answer = await transport.call(request, signal);
+async function fetchDocument(transport: Transport, path: string, accept: string, signal: AbortSignal) {
+  const answer = await transport.call(getRequest(path, { ...DISCOVERY, accept }), signal);
   const document = answer.kind === 'ok' ? parseFields(answer.text) : undefined;
   if (document !== undefined) return document;
   throw malformed(
@@ -103,40 +98,40 @@ async function fetchDocument(
   );
 }
 
+const versionsIn = (document: Fields) =>
+  arrayAt(document, 'items').flatMap((item) => {
+    const group = textAt(item, 'metadata', 'name') ?? '';
+    return arrayAt(item, 'versions').map((served) => ({
+      group,
+      version: textAt(served, 'version') ?? '',
+      served,
+    }));
+  });
+
 /** Returns the versions whose extension API server is unreachable. Their discovery data is outdated or empty. */
 function staleApis(document: Fields): FailedApi[] {
-  return arrayAt(document, 'items').flatMap((group) =>
-    arrayAt(group, 'versions')
-      .filter((served) => textAt(served, 'freshness') === 'Stale')
-      .map((served) => ({
-        group: textAt(group, 'metadata', 'name') ?? '',
-        version: textAt(served, 'version') ?? '',
-        message: 'the API server cannot reach the extension server for this API',
-      })),
+  const message = 'the API server cannot reach the extension server for this API';
+  return versionsIn(document).flatMap(({ served, ...api }) =>
+    textAt(served, 'freshness') === 'Stale' ? { ...api, message } : [],
   );
 }
 
-function typesIn(document: Fields): ResourceType[] {
-  return arrayAt(document, 'items').flatMap((group) => {
-    const name = textAt(group, 'metadata', 'name') ?? '';
-    return arrayAt(group, 'versions').flatMap((served) => {
-      const version = textAt(served, 'version') ?? '';
-      return arrayAt(served, 'resources').flatMap((resource) => {
-        const kind = textAt(resource, 'responseKind', 'kind') ?? '';
-        const plural = textAt(resource, 'resource') ?? '';
-        const namespaced = textAt(resource, 'scope') === 'Namespaced';
-        const verbs = textsAt(resource, 'verbs');
-        const names = [textAt(resource, 'singularResource') ?? '', ...textsAt(resource, 'shortNames')].filter(
-          Boolean,
-        );
-        // An entry without a kind is one that only has subresources.
-        return kind === '' || plural === '' || verbs.length === 0
-          ? []
-          : { group: name, version, resource: plural, kind, namespaced, verbs, names };
-      });
-    });
-  });
-}
+const typesIn = (document: Fields): ResourceType[] =>
+  versionsIn(document).flatMap(({ served, ...api }) =>
+    arrayAt(served, 'resources').flatMap((entry) => {
+      const kind = textAt(entry, 'responseKind', 'kind') ?? '';
+      const resource = textAt(entry, 'resource') ?? '';
+      const namespaced = textAt(entry, 'scope') === 'Namespaced';
+      const verbs = textsAt(entry, 'verbs');
+      const names = [textAt(entry, 'singularResource') ?? '', ...textsAt(entry, 'shortNames')].filter(
+        Boolean,
+      );
+      // An entry without a kind is one that only has subresources.
+      return kind === '' || resource === '' || verbs.length === 0
+        ? []
+        : { ...api, resource, kind, namespaced, verbs, names };
+    }),
+  );
 
 function preferredOnly(types: readonly ResourceType[]): ResourceType[] {
   const first = new Map<string, ResourceType>();

@@ -8,7 +8,7 @@ import { between, type Clock, seconds, type Tick } from '../../../domain/base/ti
 import { describeWrongCluster } from '../../../domain/executions/health/cluster-identity.ts';
 import { orAborted } from '../../runtime/deadline.ts';
 import { KubeError } from '../errors.ts';
-import { type ApiRequest, type ApiResponse, contextOf } from './api-request.ts';
+import { type ApiRequest, type ApiResponse, contextOf, getRequest } from './api-request.ts';
 import { malformed } from './status-error.ts';
 import { parseFields } from './wire.ts';
 
@@ -65,21 +65,8 @@ export function createIdentityCheck({ cluster, clock, knownUid, call }: Identity
 }
 
 /** It fails as `request` would have, and takes no connection from the calls that are waiting for it. */
-function identityRequest({
-  verb,
-  kind,
-  name,
-  attempts,
-  deadline,
-  retriesServerError,
-}: ApiRequest): ApiRequest {
+function identityRequest(request: ApiRequest): ApiRequest {
+  const { verb, kind, name, attempts, deadline, retriesServerError } = request;
   const like = { verb, kind, attempts, ...definedFields({ name, deadline, retriesServerError }) };
-  return {
-    ...like,
-    method: 'GET',
-    path: IDENTITY_PATH,
-    repeat: 'repeatable',
-    isUrgent: true,
-    isUnchecked: true,
-  };
+  return { ...getRequest(IDENTITY_PATH, like), isUrgent: true, isUnchecked: true };
 }

@@ -90,11 +90,10 @@ export function parseKubeconfig(text: string, origin: KubeconfigOrigin, now: Ins
   if (problem !== undefined) return invalid(problem);
   try {
     const kubeConfig = loadChecked(entries, origin);
-    const checked = checkCertificates(kubeConfig, now);
-    if (checked.kind === 'invalid') return checked;
+    const validity = checkCertificates(kubeConfig, now);
+    if (typeof validity === 'string') return invalid(validity);
     const { server, host } = serverOf(kubeConfig);
     const fixed = externalAccessProblem(entries) === undefined;
-    const { validity } = checked;
     const end = credentialsExpiry(kubeConfig.getCurrentUser()?.token, validity);
     const proxyUrl = textAt(entries.cluster, 'proxy-url') || undefined;
     const [impersonation, digest] = [impersonationOf(entries.user), kubeconfigDigest(text)];

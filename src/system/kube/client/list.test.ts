@@ -40,7 +40,7 @@ const page = (resourceVersion: string, names: readonly string[], next?: string):
 
 test('a list whose continue token expires is restarted, and discards the first attempt', async () => {
   const transport = answering([page('1', ['old'], 'more'), gone, page('7', ['a'], 'next'), page('7', ['b'])]);
-  const list = await listAll(transport, type, { namespace: 'shop' }, 1, signal);
+  const list = await listAll(transport, type, { namespace: 'shop', pageSize: 1 }, signal);
   expect(list).toEqual({
     resourceVersion: '7',
     items: ['a', 'b'].map((name) => ({ apiVersion: 'v1', kind: 'Pod', metadata: { name } })),
@@ -51,15 +51,15 @@ test('a list whose continue token expires is restarted, and discards the first a
 
 test('a list that keeps expiring eventually fails', async () => {
   const rounds = Array.from({ length: 4 }, () => [page('1', ['a'], 'more'), gone]).flat();
-  await expect(listAll(answering(rounds), type, {}, 1, signal)).rejects.toBe(gone);
+  await expect(listAll(answering(rounds), type, { pageSize: 1 }, signal)).rejects.toBe(gone);
 });
 
 test('a response that is not a list is an error, not an empty list', async () => {
-  await expect(listAll(answering([{ items: [] }]), type, {}, 1, signal)).rejects.toMatchObject({
+  await expect(listAll(answering([{ items: [] }]), type, { pageSize: 1 }, signal)).rejects.toMatchObject({
     code: 'Malformed',
   });
   const nameless = { metadata: { resourceVersion: '1' }, items: [{ spec: {} }] };
-  await expect(listAll(answering([nameless]), type, {}, 1, signal)).rejects.toMatchObject({
+  await expect(listAll(answering([nameless]), type, { pageSize: 1 }, signal)).rejects.toMatchObject({
     code: 'Malformed',
   });
 });
@@ -92,8 +92,7 @@ test('a page that is too large is requested again with fewer objects, and none i
   const { items } = await listAll(
     transport,
     type,
-    { onEstimate: (count) => estimates.push(count) },
-    500,
+    { onEstimate: (count) => estimates.push(count), pageSize: 500 },
     signal,
   );
   expect(items.map(({ metadata }) => metadata.name)).toEqual(TEN_NAMES);
@@ -102,7 +101,7 @@ test('a page that is too large is requested again with fewer objects, and none i
 });
 
 test('a large list from a server that ignores the limit is read to its end', async () => {
-  const { items } = await listAll(servingLarge(10, { isPaging: false }), type, {}, 500, signal);
+  const { items } = await listAll(servingLarge(10, { isPaging: false }), type, { pageSize: 500 }, signal);
   expect(items.map(({ metadata }) => metadata.name)).toEqual(TEN_NAMES);
 });
 
@@ -111,9 +110,9 @@ test('an error of the transform stops a streamed list, and is thrown unchanged',
   const refuse = (): never => {
     throw refusal;
   };
-  await expect(listAll(servingLarge(10, { isPaging: true }), type, {}, 500, signal, refuse)).rejects.toBe(
-    refusal,
-  );
+  await expect(
+    listAll(servingLarge(10, { isPaging: true }), type, { pageSize: 500, transform: refuse }, signal),
+  ).rejects.toBe(refusal);
 });
 
 function inChunks(text: string, size: number): Readable {

@@ -6,7 +6,7 @@ import { arrayAt, type Fields, numberAt, parseJson, textAt } from '../../../api/
 import type { KubeObject } from '../../../api/object.ts';
 import type { ListOptions, ObjectList, ResourceType } from '../cluster.ts';
 import { KubeError } from '../errors.ts';
-import { type ApiRequest } from './api-request.ts';
+import { type ApiRequest, getRequest } from './api-request.ts';
 import { malformed } from './status-error.ts';
 import type { Transport } from './transport.ts';
 import { apiVersionOf, collectionPath, parseFields, query, toObject } from './wire.ts';
@@ -18,26 +18,22 @@ export const MAX_PAGE_BYTES = 32 * 1024 * 1024;
 /** How often a list is restarted after its continue token expires. */
 const MAX_LIST_RESTARTS = 3;
 
-type Listing = ListOptions & Pick<ApiRequest, 'attempts'>;
-
-const unchanged = (object: KubeObject): KubeObject => object;
+type Listing = ListOptions & Pick<ApiRequest, 'attempts'> & { readonly pageSize: number };
 
 /**
  * Returns all pages of a list as one consistent snapshot. The deadline applies to each page.
- * @param change applied to each object as it arrives, so the fields that it drops are not kept in memory
+ * `transform` is applied to each object as it arrives, so the fields that it drops are not kept in memory.
  * @throws KubeError
  */
 export async function listAll(
   transport: Transport,
   type: ResourceType,
   options: Listing,
-  pageSize: number,
   signal: AbortSignal,
-  change: (object: KubeObject) => KubeObject = unchanged,
 ): Promise<ObjectList> {
   for (let restarts = 0; ; restarts += 1) {
     try {
-      return await listOnce(transport, type, options, pageSize, signal, change);
+      return await listOnce(transport, type, options, signal);
     } catch (error) {
       // All pages share one resourceVersion. If it is compacted mid-list, only a new list is consistent.
       const expired = error instanceof KubeError && error.code === 'Gone';
@@ -49,10 +45,18 @@ export async function listAll(
 async function listOnce(
   transport: Transport,
   type: ResourceType,
-  { namespace, labelSelector, fieldSelector, keep, onEstimate, attempts, isUrgent }: Listing,
-  pageSize: number,
+  {
+    namespace,
+    labelSelector,
+    fieldSelector,
+    keep,
+    transform,
+    onEstimate,
+    attempts,
+    isUrgent,
+    pageSize,
+  }: Listing,
   signal: AbortSignal,
-  change: (object: KubeObject) => KubeObject,
 ): Promise<ObjectList> {
   const items: KubeObject[] = [];
   const context = { cluster: transport.cluster, verb: 'list', kind: type.kind };
@@ -60,7 +64,7 @@ async function listOnce(
   const accept = (item: unknown): KubeObject | undefined => {
     const object = toObject(item, fallback);
     if (object === undefined) throw malformed(context, 'the list has an item that is not an object');
-    return keep === undefined || keep(object) ? change(object) : undefined;
+    return keep === undefined || keep(object) ? (transform?.(object) ?? object) : undefined;
   };
   let next: string | undefined;
   let limit = pageSize;
@@ -68,7 +72,7 @@ async function listOnce(
   for (;;) {
     const search = query({ labelSelector, fieldSelector, limit, continue: next });
     const path = `${collectionPath(type, namespace)}${search}`;
-    const request = { ...context, method: 'GET', path, repeat: 'repeatable', attempts, isUrgent } as const;
+    const request = getRequest(path, { ...context, attempts, isUrgent });
     const page = await readPage(transport, request, limit, accept, signal);
     // Aim for half the maximum, so that somewhat larger objects still fit.
     const fitting = Math.floor((page.count * MAX_PAGE_BYTES) / 2 / Math.max(1, page.bytes));

@@ -6,7 +6,7 @@
 
 import type { ClientRequest } from 'node:http';
 import type { RequestOptions } from 'node:https';
-import { createSecureContext, type SecureContext } from 'node:tls';
+import { createSecureContext } from 'node:tls';
 import { isDeepStrictEqual } from 'node:util';
 import { Agent, buildConnector, errors } from 'undici';
 import { WebSocket } from 'ws';
@@ -33,18 +33,12 @@ const CLOSE_TIMEOUT_MILLIS = 1000;
 /** A load balancer closes a connection without traffic, whatever TCP keep-alive does. kubectl has this interval. */
 const PING_MILLIS = 5000;
 
-interface TlsOptions {
-  readonly secureContext: SecureContext;
-  readonly servername?: string;
-  readonly rejectUnauthorized: true;
-}
-
 export interface Handshake {
   readonly url: string;
   /** The subprotocol that the server must accept. */
   readonly protocol: string;
   readonly headers: RequestHeaders;
-  readonly tls: TlsOptions;
+  readonly tls: TlsMaterial;
   /** The URL of the proxy to connect through, if any. */
   readonly proxy: string | undefined;
 }
@@ -62,7 +56,7 @@ async function connectWebSocket(
 ): Promise<Upgrade> {
   for (const signal of signals) signal.throwIfAborted();
   const options = {
-    ...tls,
+    ...tlsOptions(tls),
     ...(proxy !== undefined && { agent: proxiedHttpsAgent(() => proxy) }),
     headers,
     maxPayload: MAX_MESSAGE_BYTES,
@@ -119,12 +113,7 @@ const IDLE_MILLIS = 60_000;
 const ALLOW_H2 = false;
 
 /** The TLS settings that a pool's connections were opened with. */
-interface TlsMaterial {
-  readonly ca: Buffer | undefined;
-  readonly cert: Buffer | undefined;
-  readonly key: Buffer | undefined;
-  readonly servername: string | undefined;
-}
+type TlsMaterial = ReturnType<typeof materialOf>;
 
 /** @param proxy the URL of the proxy to connect through, if any */
 export function createConnectionPool(
@@ -170,7 +159,7 @@ export function createConnectionPool(
         url: `${origin}${path}`,
         protocol,
         headers: { ...headers, ...headersOf(options) },
-        tls: tlsOptions(materialOf(options)),
+        tls: materialOf(options),
         proxy,
       };
       return connectWebSocket(handshake, [signal, closed.signal]);
@@ -211,7 +200,7 @@ async function credentialsOf({ kubeConfig, impersonation }: Connection): Promise
   return { ...options, headers: Object.assign({}, options.headers, impersonation) };
 }
 
-function tlsOptions({ ca, cert, key, servername }: TlsMaterial): TlsOptions {
+function tlsOptions({ ca, cert, key, servername }: TlsMaterial) {
   return {
     secureContext: createSecureContext({ ca, cert, key }),
     ...(servername === undefined ? {} : { servername }),
@@ -255,13 +244,8 @@ function throughProxy(proxy: string, connect: buildConnector.connector): buildCo
   };
 }
 
-function materialOf(options: RequestOptions): TlsMaterial {
-  return {
-    ca: asBuffer(options.ca),
-    cert: asBuffer(options.cert),
-    key: asBuffer(options.key),
-    servername: options.servername,
-  };
+function materialOf({ ca, cert, key, servername }: RequestOptions) {
+  return { ca: asBuffer(ca), cert: asBuffer(cert), key: asBuffer(key), servername };
 }
 
 /** client-node returns buffers for kubeconfig data and strings for the output of a plugin. */

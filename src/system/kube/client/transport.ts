@@ -78,12 +78,7 @@ export interface Transport {
   close(): Promise<void>;
 }
 
-export interface BufferedResponse {
-  readonly status: number;
-  readonly text: string;
-  /** The response's Date header. */
-  readonly date: string | undefined;
-}
+export type BufferedResponse = Pick<StreamedResponse, 'status' | 'date'> & { readonly text: string };
 
 export interface StreamedResponse {
   readonly status: number;
@@ -241,7 +236,7 @@ type Outcome =
 async function tryOnce(caller: Caller, request: ApiRequest, signal: AbortSignal): Promise<Outcome> {
   const context = contextOf(caller.options.cluster, request);
   const { renewals } = caller;
-  let answer: { readonly status: number; readonly text: string; readonly after: Millis | undefined };
+  let answer: Awaited<ReturnType<typeof exchange>>;
   try {
     answer = await exchangeInTurn(caller, request, signal);
   } catch (failure) {
@@ -272,11 +267,7 @@ async function tryOnce(caller: Caller, request: ApiRequest, signal: AbortSignal)
  * Calls wait here instead of in undici, which destroys a connection for each queued request that has been aborted.
  * Under overload, those handshakes would make the next requests time out too, indefinitely.
  */
-function exchangeInTurn(
-  caller: Caller,
-  request: ApiRequest,
-  signal: AbortSignal,
-): ReturnType<typeof exchange> {
+function exchangeInTurn(caller: Caller, request: ApiRequest, signal: AbortSignal) {
   const { clock, maxConnections: limit = MAX_CONNECTIONS } = caller.options;
   const turn = { start: clock.tick(), slots: caller.slots };
   const send = (): ReturnType<typeof exchange> => exchange(caller, request, turn, signal);

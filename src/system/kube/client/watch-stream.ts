@@ -1,5 +1,5 @@
 /** Parses the byte stream of a watch, which has one JSON event per line. */
-import { type Fields, numberAt, textAt } from '../../../api/fields.ts';
+import { numberAt, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { parseFields, toObject } from './wire.ts';
 
@@ -30,7 +30,10 @@ function parseEvent(line: string): WatchEvent {
   const event = parseFields(line);
   const type = textAt(event, 'type');
   if (event === undefined || type === undefined) return { kind: 'unreadable' };
-  if (type === 'ERROR') return errorEvent(event);
+  if (type === 'ERROR') {
+    const [status, reason] = [numberAt(event, 'object', 'code') ?? 0, textAt(event, 'object', 'reason')];
+    return { kind: 'error', status, gone: status === 410 || reason === 'Expired' || reason === 'Gone' };
+  }
   if (type === 'BOOKMARK') {
     const resourceVersion = textAt(event, 'object', 'metadata', 'resourceVersion');
     return resourceVersion === undefined ? { kind: 'unreadable' } : { kind: 'bookmark', resourceVersion };
@@ -38,10 +41,4 @@ function parseEvent(line: string): WatchEvent {
   const object = toObject(event['object']);
   if (object === undefined) return { kind: 'unreadable' };
   return { kind: type === 'DELETED' ? 'deleted' : 'changed', object };
-}
-
-function errorEvent(event: Fields): WatchEvent {
-  const status = numberAt(event, 'object', 'code') ?? 0;
-  const reason = textAt(event, 'object', 'reason');
-  return { kind: 'error', status, gone: status === 410 || reason === 'Expired' || reason === 'Gone' };
 }

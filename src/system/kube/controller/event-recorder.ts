@@ -61,15 +61,14 @@ interface Written {
   count: number;
 }
 
-interface Recorder {
-  readonly deps: EventRecorderDeps;
+interface Recorder extends EventRecorderDeps {
   readonly written: Map<string, Written>;
   readonly budgets: Map<string, { tokens: number; at: Tick }>;
 }
 
 /** Writes until `signal` aborts. */
 export function createEventRecorder(deps: EventRecorderDeps, signal: AbortSignal): EventRecorder {
-  const recorder: Recorder = { deps, written: new Map(), budgets: new Map() };
+  const recorder: Recorder = { ...deps, written: new Map(), budgets: new Map() };
   const waiting: PendingEvent[] = [];
   let writing = false;
   // Thousands are dropped at once when many scenarios change.
@@ -109,7 +108,7 @@ export function createEventRecorder(deps: EventRecorderDeps, signal: AbortSignal
 }
 
 async function write(recorder: Recorder, pending: PendingEvent, signal: AbortSignal): Promise<void> {
-  const { cluster, clock } = recorder.deps;
+  const { cluster, clock } = recorder;
   const before = isRepeated(recorder, pending) ? recorder.written.get(pending.key) : undefined;
   if (before !== undefined) {
     before.count += 1;
@@ -117,7 +116,7 @@ async function write(recorder: Recorder, pending: PendingEvent, signal: AbortSig
     // The server expires Events after an hour or less, so create it again.
     if (await unlessCode(cluster.mergePatch(EVENTS, before, patch, signal), 'NotFound', false)) return;
   }
-  const event = eventOf(recorder.deps, pending);
+  const event = eventOf(recorder, pending);
   const { name, namespace = NAMESPACE_OF_CLUSTER_SCOPED } = event.metadata;
   await cluster.create(event, signal);
   remember(recorder.written, pending.key, { name, namespace, since: clock.tick(), count: 1 });
@@ -147,7 +146,7 @@ function eventOf({ clock, identity }: EventRecorderDeps, pending: PendingEvent):
   };
 }
 
-function isRepeated({ written, deps: { clock } }: Recorder, { key }: PendingEvent): boolean {
+function isRepeated({ written, clock }: Recorder, { key }: PendingEvent): boolean {
   const before = written.get(key);
   return before !== undefined && elapsedBetween(before.since, clock.tick()) < AGGREGATION_WINDOW;
 }
@@ -156,10 +155,7 @@ function isRepeated({ written, deps: { clock } }: Recorder, { key }: PendingEven
  * A bucket per object, so that one noisy object does not silence the others. Each reason for a warning has its own,
  * because two failovers use up an object's bucket, and a warning may be the only report of a split-brain risk.
  */
-function withinBudget(
-  { budgets, deps: { clock } }: Recorder,
-  { regarding, type, reason }: PendingEvent,
-): boolean {
+function withinBudget({ budgets, clock }: Recorder, { regarding, type, reason }: PendingEvent): boolean {
   const object = regarding.metadata.uid ?? `${regarding.kind}/${regarding.metadata.name}`;
   const key = type === 'Warning' ? `${object} ${reason}` : object;
   const now = clock.tick();
@@ -175,9 +171,7 @@ function withinBudget(
 function remember<V>(map: Map<string, V>, key: string, value: V): void {
   map.delete(key);
   map.set(key, value);
-  if (map.size <= MAX_TRACKED) return;
-  const [oldest] = map.keys();
-  if (oldest !== undefined) map.delete(oldest);
+  if (map.size > MAX_TRACKED) map.delete(map.keys().next().value ?? '');
 }
 
 function keyOf(regarding: KubeObject, type: string, reason: string, message: string): string {

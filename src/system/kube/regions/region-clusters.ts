@@ -25,6 +25,7 @@ import {
   regionConnection,
   regionNotFound,
   type Unavailable,
+  unavailable,
 } from './region-access.ts';
 import { endpointConnection, endpointOf } from './region-endpoint.ts';
 import { type Login, type LoginSources, startRegionLogins } from './region-logins.ts';
@@ -37,22 +38,12 @@ interface Connected {
   readonly connection: Connection;
 }
 
-interface RetiredClients {
-  /** Closes the client after {@link CLOSE_GRACE} or at shutdown, unless it is reused first. */
-  retire(connected: Connected): void;
-  /** Returns the region's retired client for the server of `connection`, with its old credentials, if still open. */
-  reuse(region: string, connection: Connection): RenewableCluster | undefined;
-}
-
 /**
  * Holds region clients whose kubeconfig was deleted, became invalid or now points to another server. Each stays open
  * for a grace period, so that calls in progress can finish and a Secret that is recreated counts as a rotation.
  * @param stopped ends every grace period
  */
-function createRetiredClients(
-  { clock, log }: { readonly clock: Clock; readonly log: Log },
-  stopped: AbortSignal,
-): RetiredClients {
+function createRetiredClients({ clock, log }: RegionClustersDeps, stopped: AbortSignal) {
   const retired = new Map<Connected, AbortController>();
   const close = async (connected: Connected): Promise<void> => {
     const { cluster } = connected;
@@ -68,8 +59,10 @@ function createRetiredClients(
     });
   };
   return {
-    retire: (connected) => void close(connected),
-    reuse: (region, connection) => {
+    /** Closes the client after {@link CLOSE_GRACE} or at shutdown, unless it is reused first. */
+    retire: (connected: Connected): void => void close(connected),
+    /** Returns the region's retired client for the server of `connection`, with its old credentials, if still open. */
+    reuse: (region: string, connection: Connection): RenewableCluster | undefined => {
       for (const [connected, graceTimer] of retired) {
         if (connected.cluster.name !== region || !isSameServer(connected.connection, connection)) continue;
         retired.delete(connected);
@@ -121,7 +114,7 @@ interface Entry {
 
 interface State extends RegionClustersDeps {
   readonly entries: Map<string, Entry>;
-  readonly retired: RetiredClients;
+  readonly retired: ReturnType<typeof createRetiredClients>;
   readonly secretOf: (name: string) => KubeObject | undefined;
   readonly loginOf: (region: string) => Login | undefined;
   readonly stopped: AbortSignal;
@@ -187,11 +180,10 @@ export function startRegionClusters(deps: RegionClustersDeps, signal: AbortSigna
   };
 }
 
-const NOT_KNOWN_YET: Unavailable = {
-  kind: 'unavailable',
-  reason: 'RegionNotFound',
-  message: 'the RegionHealths and kubeconfig Secrets of the objective cluster have not been read yet',
-};
+const NOT_KNOWN_YET = unavailable(
+  'RegionNotFound',
+  'the RegionHealths and kubeconfig Secrets of the objective cluster have not been read yet',
+);
 
 function accessOf(entry: Entry | undefined, clock: Clock, name: string): ClusterAccess {
   if (entry === undefined) return regionNotFound(name);
@@ -250,14 +242,8 @@ function entryFor(state: State, region: KubeObject, before: Entry | undefined): 
     return before;
   const result = regionConnection(read.text, place, clock.now());
   if (result.kind === 'unavailable') return { place, text: read.text, state: result };
-  const { connection } = result;
-  log.info({ cluster: name, server: connection.host }, 'using a new kubeconfig');
-  return {
-    place,
-    secret,
-    text: read.text,
-    state: { kind: 'connected', connection, cluster: clientFor(state, connection, name, before) },
-  };
+  log.info({ cluster: name, server: result.connection.host }, 'using a new kubeconfig');
+  return { place, secret, text: read.text, state: connectedTo(state, result.connection, name, before) };
 }
 
 function endpointEntry(
@@ -270,26 +256,20 @@ function endpointEntry(
   if (before?.text === text && before.login === login) return before;
   const result = endpointConnection(name, endpoint, login, state.clock.now());
   if (result.kind === 'unavailable') return { login, text, state: result };
-  const { connection } = result;
-  return {
-    login,
-    text,
-    state: { kind: 'connected', connection, cluster: clientFor(state, connection, name, before) },
-  };
+  return { login, text, state: connectedTo(state, result.connection, name, before) };
 }
 
 /** Reuses the region's current or recently retired client if the server is the same, or creates a new one. */
-function clientFor(
+function connectedTo(
   { connect, retired }: State,
   connection: Connection,
   name: string,
   before: Entry | undefined,
-): RenewableCluster {
+): Entry['state'] {
   const isRotated = before?.state.kind === 'connected' && isSameServer(before.state.connection, connection);
   const cluster = isRotated ? before.state.cluster : retired.reuse(name, connection);
-  if (cluster === undefined) return connect(connection, name);
-  cluster.renew(connection);
-  return cluster;
+  cluster?.renew(connection);
+  return { kind: 'connected', connection, cluster: cluster ?? connect(connection, name) };
 }
 
 function regionsOf(regions: Informer, namespace: string, secretName: string): string[] {

@@ -60,18 +60,11 @@ export function endpointConnection(
     singleContextKubeconfig(region, clusterEntry(endpoint), { token: login.issued.token }),
   );
   const parsed = parseKubeconfig(text, { kind: 'secret' }, now);
-  return parsed.kind === 'valid'
-    ? {
-        kind: 'connection',
-        connection: {
-          ...parsed.connection,
-          ...own,
-          arn: login.arn,
-          end: { of: 'token', at: login.issued.expiresAt },
-        },
-      }
-    : unavailable(
-        'KubeconfigInvalid',
-        `spec.clusterRef.endpoint of RegionHealth ${region} cannot be used: ${parsed.message}. Correct it, or run kubectl dr region add again`,
-      );
+  if (parsed.kind === 'invalid')
+    return unavailable(
+      'KubeconfigInvalid',
+      `spec.clusterRef.endpoint of RegionHealth ${region} cannot be used: ${parsed.message}. Correct it, or run kubectl dr region add again`,
+    );
+  const end = { of: 'token', at: login.issued.expiresAt } as const;
+  return { kind: 'connection', connection: { ...parsed.connection, ...own, arn: login.arn, end } };
 }

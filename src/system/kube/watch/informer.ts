@@ -104,6 +104,9 @@ function notify({ options, deps, type }: InformerState, ref: ObjectRef): void {
   }
 }
 
+const stalenessOf = ({ lastActivity, deps }: InformerState): Millis | undefined =>
+  lastActivity === undefined ? undefined : elapsedBetween(lastActivity, deps.clock.tick());
+
 /** How a watch ended. */
 interface WatchEnd {
   readonly reason: string;
@@ -121,7 +124,7 @@ class SilentWatchError extends Error {
 
 /** @throws what opening or reading throws; SilentWatchError; the reason of the stop */
 export async function watch(running: InformerState): Promise<WatchEnd> {
-  const { transport, clock, timing } = running.deps;
+  const { transport, clock } = running.deps;
   const attempt = new AbortController();
   const unfollow = linkAbort(running.stopped, attempt);
   try {
@@ -132,8 +135,7 @@ export async function watch(running: InformerState): Promise<WatchEnd> {
     running.openedAt = opened;
     running.lastError = undefined;
     const finished = new AbortController();
-    const lastActivity = (): Tick => running.lastActivity ?? opened;
-    const watchdog = abortWhenIdle(clock, timing.silence, lastActivity, attempt, finished.signal);
+    const watchdog = abortWhenIdle(running, attempt, finished.signal);
     try {
       return await takeEvents(running, bytes);
     } finally {
@@ -180,15 +182,10 @@ async function takeEvents(running: InformerState, bytes: AsyncIterable<Uint8Arra
   return { reason: 'TimedOut', relist: false, failed: false };
 }
 
-async function abortWhenIdle(
-  clock: Clock,
-  limit: Millis,
-  lastActivity: () => Tick,
-  attempt: AbortController,
-  finished: AbortSignal,
-): Promise<void> {
+async function abortWhenIdle(running: InformerState, attempt: AbortController, finished: AbortSignal) {
+  const [{ clock }, limit] = [running.deps, running.deps.timing.silence];
   while (!finished.aborted) {
-    const left = limit - elapsedBetween(lastActivity(), clock.tick());
+    const left = limit - (stalenessOf(running) ?? 0);
     if (left <= 0) {
       attempt.abort(new SilentWatchError(`no watch events received for ${formatDuration(limit)}`));
       return;
@@ -252,10 +249,7 @@ export function startInformer(
     get: (key) => running.cache.get(key),
     list: (where) => running.cache.list(where),
     synced: (waiting) => orAborted(synced, waiting),
-    staleness: () =>
-      running.lastActivity === undefined
-        ? undefined
-        : elapsedBetween(running.lastActivity, deps.clock.tick()),
+    staleness: () => stalenessOf(running),
     position: () => running.resourceVersion,
     lastError: () => running.lastError,
     isWatching: () => running.openedAt !== undefined && !stop.signal.aborted,

@@ -20,7 +20,11 @@ export function createObjectCache(): ObjectCache {
   let listed: readonly KubeObject[] | undefined;
   const indexes = new Map<string, Index>();
   const lookUp = ({ path, value }: FieldValue): readonly KubeObject[] => {
-    const index = indexes.getOrInsertComputed(path.join(' '), () => indexOf(objects.values(), path));
+    const index = indexes.getOrInsertComputed(path.join(' '), () => {
+      const built: Index = { path, byValue: new Map() };
+      for (const object of objects.values()) addTo(built, object);
+      return built;
+    });
     return [...(index.byValue.get(value) ?? [])];
   };
   const unindex = (key: Key): void => {
@@ -67,12 +71,6 @@ export function createObjectCache(): ObjectCache {
 interface Index {
   readonly path: readonly string[];
   readonly byValue: Map<string | undefined, Set<KubeObject>>;
-}
-
-function indexOf(objects: Iterable<KubeObject>, path: readonly string[]): Index {
-  const index: Index = { path, byValue: new Map() };
-  for (const object of objects) addTo(index, object);
-  return index;
 }
 
 function addTo({ path, byValue }: Index, object: KubeObject): void {

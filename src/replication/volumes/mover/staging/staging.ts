@@ -2,7 +2,7 @@
  * A staging volume is a PVC in the mover's namespace that is filled from the repository and later handed over
  * to the application. Pre-filling, failover, DR tests and Restore all use one.
  */
-import { arrayAt, fieldsAt, textAt } from '../../../../api/fields.ts';
+import { arrayAt, fieldsAt, omit, textAt } from '../../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../../api/object.ts';
 import { bytesOf, poolOf } from '../../../../domain/data/mover/admission.ts';
 import {
@@ -32,7 +32,6 @@ import { storageClassOf } from '../../../../domain/objects/storage-class.ts';
 import type { Cluster } from '../../../../system/kube/cluster.ts';
 import { listOf } from '../../../../system/kube/requests.ts';
 import { PERSISTENT_VOLUMES, PVCS, STORAGE_CLASSES } from '../../../../system/kube/resource-types.ts';
-import { omit } from '../../../objects/editing.ts';
 import { missingSnapshot, readHealth } from '../../../points/repositories.ts';
 import { ALIAS_LABEL, hasVolume, modeOf } from '../../kinds.ts';
 import {

@@ -1,6 +1,6 @@
 /** Starts the Pod that fills a staging volume. The first one also decides on which node the volume is created. */
 
-import { type Fields, textAt } from '../../../../api/fields.ts';
+import { type Fields, omit, textAt } from '../../../../api/fields.ts';
 import type { KubeObject } from '../../../../api/object.ts';
 import { elapsed } from '../../../../domain/base/time.ts';
 import { isRawBlock, whyUnfitForBlocks } from '../../../../domain/data/mover/block-copy.ts';
@@ -38,7 +38,6 @@ import { HOST_LABEL, isSchedulableNode } from '../../../../domain/objects/nodes.
 import { describeMissingKey, findKey } from '../../../../domain/objects/point-format/recovery-key.ts';
 import { getOne, listOf, patchOne } from '../../../../system/kube/requests.ts';
 import { NODES, PERSISTENT_VOLUMES, PODS } from '../../../../system/kube/resource-types.ts';
-import { omit } from '../../../objects/editing.ts';
 import type { StagingProgress } from '../../../volume-requests.ts';
 import { hasVolume, selectorOf } from '../../kinds.ts';
 import { isRetained, storageClassNamed, volumeOfClaim } from '../../persistent-volumes.ts';
