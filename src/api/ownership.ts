@@ -88,10 +88,10 @@ const hashOf = (text: string): string =>
 export const prefixBeforeHash = (text: string, limit: number): string =>
   text.slice(0, limit - HASH_LENGTH - 1).replace(/[^A-Za-z0-9]+$/, '');
 
+type Named = { readonly namespace: string; readonly name: string };
+
 /** The value of {@link SCENARIO_LABEL} for a scenario. A deleted one may be known only by that value. */
-export function scenarioLabel(
-  scenario: { readonly namespace: string; readonly name: string } | string,
-): string {
+export function scenarioLabel(scenario: Named | string): string {
   if (typeof scenario === 'string') return scenario;
   return boundedName(`${scenario.namespace}.${scenario.name}`, LABEL_LIMIT);
 }
@@ -131,12 +131,8 @@ export function ownMark(object: KubeObject, map: 'labels' | 'annotations', key: 
 export const scenarioOf = (object: KubeObject): string | undefined =>
   ownMark(object, 'labels', SCENARIO_LABEL);
 
-export function isOurs(
-  object: KubeObject,
-  scenario: { readonly namespace: string; readonly name: string },
-): boolean {
-  return scenarioOf(object) === scenarioLabel(scenario);
-}
+export const isOurs = (object: KubeObject, scenario: Named): boolean =>
+  scenarioOf(object) === scenarioLabel(scenario);
 
 /** On a PVC that was restored beside its original. It is not captured while it has this label. */
 export const COPY_LABEL = 'antipode.dev/restored-copy';

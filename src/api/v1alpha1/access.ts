@@ -1,7 +1,7 @@
 /** `spec.access` of a RegionHealth: which scenarios may use the region, and for what. */
 
 import { z } from 'zod';
-import { listOf, optionalBoolean, textMatching } from './text.ts';
+import { defaultFalse, listOf, optionalBoolean, textMatching } from './text.ts';
 
 const pattern = textMatching(
   /^[a-z0-9*]([-a-z0-9*]*[a-z0-9*])?$/,

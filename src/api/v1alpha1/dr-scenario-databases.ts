@@ -2,7 +2,15 @@
 
 import { z } from 'zod';
 import { dnsLabel } from './common.ts';
-import { durationText, keyedBy, listOf, nonEmptyText, optionalBoolean, textUpTo } from './text.ts';
+import {
+  durationText,
+  keyedBy,
+  listOf,
+  nonEmptyText,
+  optionalBoolean,
+  portNumber,
+  textUpTo,
+} from './text.ts';
 
 const list = <Item extends z.ZodType>(item: Item) => listOf(32, item).min(1);
 const words = list(nonEmptyText(255));

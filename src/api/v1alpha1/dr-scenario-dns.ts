@@ -9,6 +9,7 @@ import {
   keyedBy,
   listOf,
   nonEmptyText,
+  portNumber,
   textMatching,
   textUpTo,
   UNIQUE,

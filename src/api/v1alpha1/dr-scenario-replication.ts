@@ -7,6 +7,7 @@ import { retention, store } from './dr-scenario-store.ts';
 import { transforms } from './dr-scenario-transforms.ts';
 import { hooks, volumes } from './dr-scenario-volumes.ts';
 import {
+  defaultFalse,
   intBetween,
   listOf,
   nonEmptyText,

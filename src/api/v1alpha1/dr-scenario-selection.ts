@@ -2,7 +2,16 @@
 
 import { z } from 'zod';
 import { dnsLabel } from './common.ts';
-import { keyedBy, listOf, nonEmptyText, textMatching, textUpTo, UNIQUE, validatedBy } from './text.ts';
+import {
+  defaultFalse,
+  keyedBy,
+  listOf,
+  nonEmptyText,
+  textMatching,
+  textUpTo,
+  UNIQUE,
+  validatedBy,
+} from './text.ts';
 
 const kindName = textMatching(
   /^[A-Za-z0-9]+(\.[a-z0-9.-]+)?$/,

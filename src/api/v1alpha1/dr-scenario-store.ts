@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import { objectName } from './common.ts';
-import { durationText, intBetween, nonEmptyText, textMatching, validatedBy } from './text.ts';
+import { defaultFalse, durationText, intBetween, nonEmptyText, textMatching, validatedBy } from './text.ts';
 
 const storePath = textMatching(/^\/[^\0]*$/, 'must be an absolute path, e.g. /var/lib/antipode/points', {
   max: 1024,

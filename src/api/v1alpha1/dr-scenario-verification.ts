@@ -4,12 +4,14 @@ import { dnsLabel, podSelector } from './common.ts';
 import { pointStatus } from './dr-scenario-points.ts';
 import {
   celText,
+  defaultFalse,
   durationText,
   intBetween,
   keyedBy,
   listOf,
   nonEmptyText,
   optionalBoolean,
+  portNumber,
   textMatching,
   textUpTo,
   UNIQUE,

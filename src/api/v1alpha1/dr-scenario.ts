@@ -24,7 +24,7 @@ import {
 } from './dr-scenario-volumes.ts';
 import { AGE_COLUMN, column, type KindDefinition } from './kind-definition.ts';
 import { attemptedPlacement, fencingState, movedBy, placement } from './placement.ts';
-import { durationText, flag, listOf, optionalInt, textUpTo } from './text.ts';
+import { defaultFalse, durationText, flag, listOf, optionalInt, textUpTo } from './text.ts';
 
 // Label values are limited to 63 characters, and derived names append up to 11 to the scenario's name.
 export const MAX_SCENARIO_NAME = 52;

@@ -21,6 +21,7 @@ import {
   nonEmptyText,
   optionalBoolean,
   optionalInt,
+  portNumber,
   textMatching,
   textUpTo,
   UNIQUE,

@@ -96,11 +96,8 @@ export async function capture(
   if (isSourceFenced) deps.cache.delete(scenarioKey(scenario));
   const cached = deps.cache.get(scenarioKey(scenario));
   if (cached === undefined) await checkStoreWritable(deps.store, scenario, signal);
-  const view = await viewOf(
-    deps,
-    { ...scenario, spec, source, notBefore, bypassCache: isSourceFenced || isRequested },
-    signal,
-  );
+  const bypassCache = isSourceFenced || isRequested;
+  const view = await viewOf(deps, { ...scenario, spec, source, notBefore, bypassCache }, signal);
   const { kinds } = view.reader;
   if (kinds.failed.length > 0) {
     const newest = cached?.point ?? (await newestPoint(deps, scenario, signal));
@@ -192,11 +189,8 @@ async function captureNewPoint(current: Capture, signal: AbortSignal): Promise<C
     conclude(await withRotatedKey(current, signal), collection, seen, name, signal);
   const mayReuseCopies = regions.isRequested !== true && last !== undefined && hasSameSettings(current, last);
   const podWatch = mayReuseCopies ? deps.mirrors?.of(regions.source) : undefined;
-  return captureWithData(
-    { ...deps, ...current, view: deps, volumes, podWatch, conclude: concludeWithData },
-    pvcs,
-    signal,
-  );
+  const withData = { ...deps, ...current, view: deps, volumes, podWatch, conclude: concludeWithData };
+  return captureWithData(withData, pvcs, signal);
 }
 
 /**
@@ -263,14 +257,10 @@ async function conclude(
     name: name ?? '',
     clock: deps.clock,
   });
-  const replaceDamaged = (by: Capture, damage: readonly string[]): Promise<CaptureResult> =>
-    publishPoint(
-      by,
-      { ...draft, warnings: [...damage, ...(draft.warnings ?? [])] },
-      collection,
-      baselines,
-      signal,
-    );
+  const replaceDamaged = (by: Capture, damage: readonly string[]): Promise<CaptureResult> => {
+    const warned = { ...draft, warnings: [...damage, ...(draft.warnings ?? [])] };
+    return publishPoint(by, warned, collection, baselines, signal);
+  };
   // Reuse the last point if only uncaptured things changed, such as object status or excluded objects.
   if (last !== undefined && isReusable(current, last) && isSameContent(draft, last.point.manifest)) {
     if (await isStored(deps.store, last.point, signal)) return unchanged(current, { ...last, baselines });
@@ -293,15 +283,9 @@ async function conclude(
     deps.log.warn({ problem }, 'cannot record a confirmation, so a new recovery point is written');
   }
   if (previous !== undefined && isInherited(current, previous) && isSameContent(draft, previous.manifest)) {
-    const { forbidden } = collection;
-    const inherited = {
-      point: previous,
-      inputsKey: current.inputsKey,
-      reads: [],
-      forbidden,
-      baselines,
-      verifiedAt: deps.clock.tick(),
-    };
+    const [{ forbidden }, { inputsKey }] = [collection, current];
+    const verifiedAt = deps.clock.tick();
+    const inherited = { point: previous, inputsKey, reads: [], forbidden, baselines, verifiedAt };
     if (isReusable(current, inherited)) {
       const damage = await damageWarnings(deps, previous, signal);
       return damage.length === 0 ? unchanged(current, inherited) : replaceDamaged(current, damage);

@@ -115,34 +115,23 @@ export async function collectFrom(
 ): Promise<Collection> {
   const { resources, dependencies } = spec;
   const rules = compiledRules(spec);
-  const { kinds } = source;
+  const { kinds, grant } = source;
   const excluded = exclusionMatcher(resources, kinds.lookup);
   const wanted = listedKindMatcher(spec, kinds);
   const inNamespaces = await listNamespaces(source, resources.namespaces, wanted, signal);
   const { listed, components, include } = await listClusterLevel(resources, inNamespaces, source, signal);
   const denial: SupportOptions['denial'] = (target) =>
-    referenceDenial(target, source.grant, resources.namespaces, kinds.lookup);
-  const { grant } = source;
+    referenceDenial(target, grant, resources.namespaces, kinds.lookup);
   const refusal = (object: KubeObject) => captureDenial(object, grant) ?? veleroRefusal(object, spec);
   const options = { infer: dependencies.infer, lookup: kinds.lookup, excluded, rules, denial, refusal };
-  const selection = select(
-    objectsOf(listed.objects),
-    resources,
-    kinds.lookup,
-    replicatedMatcher(spec),
-    components,
-  );
+  const isReplicated = replicatedMatcher(spec);
+  const selection = select(objectsOf(listed.objects), resources, kinds.lookup, isReplicated, components);
   const chosen = new Map(
     selection.included
       .flatMap((object) => listed.objects.get(objectKey(object)) ?? [])
       .map((one) => [keyOf(one), one]),
   );
-  const found = await addDependencies(
-    { chosen, listed, leftOut: selection.leftOut },
-    source,
-    options,
-    signal,
-  );
+  const found = await addDependencies({ ...selection, chosen, listed }, source, options, signal);
   const inventory = { kinds: kinds.all, lookup: kinds.lookup, keys: listed.objects.keys(), isListed: wanted };
   return {
     ...found,
@@ -186,6 +175,8 @@ const veleroRefusal = (object: KubeObject, { replication, resources }: DRScenari
     ? { cause: "Velero backs up only the scenario's namespaces", remedy: CREATE_PERMISSION }
     : undefined;
 
+const kindOfPattern = (pattern: string): string => pattern.split('/')[0] ?? '';
+
 /** Matches the kinds that are listed in each selected namespace. */
 export function listedKindMatcher(
   { resources, dependencies }: DRScenarioSpec,
@@ -193,10 +184,7 @@ export function listedKindMatcher(
 ): (type: Kind) => boolean {
   const excluded = exclusionMatcher(resources, kinds.lookup);
   const isChosen = selectedKindMatcher(resources, kinds.lookup);
-  const isNamed = kindMatcher(
-    (resources.include ?? []).map((name) => name.split('/')[0] ?? ''),
-    kinds.lookup,
-  );
+  const isNamed = kindMatcher((resources.include ?? []).map(kindOfPattern), kinds.lookup);
   // The cluster's components are recognised from the whole namespace.
   const needsAll = resources.namespaces.some(isSystemNamespace);
   const isExcluded = ({ group, kind }: Kind): boolean => excluded({ group, kind, name: '' });
@@ -231,7 +219,7 @@ async function listClusterLevel(
     return { listed, components: new Set(), include: [] };
   const { all, lookup } = source.kinds;
   const allowed = include.filter((name) => allows(source.grant, toUseShared(name, 'namespaces')));
-  const named = allowed.map((name) => name.split('/')[0] ?? '');
+  const named = allowed.map(kindOfPattern);
   // A plugin's roles show which custom resources are its own.
   const isWanted = kindMatcher([...named, 'ClusterRole', 'ClusterRoleBinding'], lookup);
   const types = all.filter((type) => !type.namespaced && isCopyable(type) && isWanted(type));

@@ -2,6 +2,8 @@
  * Adds the dependencies of the selected objects: everything they reference, transitively, and the objects that serve
  * them. Dependencies that the operator is not permitted to read are reported, and the capture continues without them.
  */
+
+import { definedFields } from '../../api/fields.ts';
 import { type KubeObject, refKey, refOf } from '../../api/object.ts';
 import type { Denial } from '../../domain/base/denial.ts';
 import type { MissingDependency } from '../../domain/data/platform/missing-dependency.ts';
@@ -69,6 +71,8 @@ export interface Dependencies {
 
 /** The working state of the dependency search. */
 interface SearchState {
+  readonly source: SourceReader;
+  readonly options: SupportOptions & { readonly refusal: Refusal };
   readonly supported: Map<string, SourceObject>;
   readonly left: LeftOut[];
   readonly forbidden: ForbiddenRead[];
@@ -87,11 +91,13 @@ interface SearchState {
 export async function addDependencies(
   { chosen, listed, leftOut }: Selection,
   source: SourceReader,
-  options: SupportOptions & { readonly refusal: Refusal },
+  options: SearchState['options'],
   signal: AbortSignal,
 ): Promise<Dependencies> {
   const forbidden: ForbiddenRead[] = [];
   const state: SearchState = {
+    source,
+    options,
     supported: new Map(chosen),
     left: [...leftOut],
     forbidden,
@@ -103,16 +109,16 @@ export async function addDependencies(
   };
   const { supported, left, visited, candidates } = state;
   for (let round = 0; round < MAX_DEPTH; round += 1) {
-    if (options.infer) await listNewNamespaces(state, source, options, signal);
+    if (options.infer) await listNewNamespaces(state, signal);
     const known = objectsOf(supported);
     const wanted = nextReferences(known, visited, options);
     const serving = findServingObjects(known, objectsOf(candidates), options.excluded, options.lookup);
     const found = [
-      ...(await readWanted(state, wanted, source, signal)),
+      ...(await readWanted(state, wanted, signal)),
       ...serving.flatMap(({ object }) => candidates.get(keyOf({ object })) ?? []),
     ].filter((candidate) => !supported.has(keyOf(candidate)) && !visited.has(keyOf(candidate)));
     if (found.length === 0 && wanted.length === 0) break;
-    includeOrExclude(state, found, options.refusal);
+    includeOrExclude(state, found);
     for (const { to } of wanted) visited.add(refKey(to));
   }
   // A dependency's Namespace is read after the dependency, so the search is repeated if that is terminating.
@@ -135,35 +141,26 @@ const inTerminatingNamespaces = ({ supported, seen }: SearchState): readonly Lef
     return namespace?.metadata.deletionTimestamp === undefined ? [] : { key, reason: 'BeingDeleted' };
   });
 
-async function readWanted(
-  { left, forbidden }: SearchState,
-  wanted: readonly Reference[],
-  source: SourceReader,
-  signal: AbortSignal,
-): Promise<readonly SourceObject[]> {
+async function readWanted(state: SearchState, wanted: readonly Reference[], signal: AbortSignal) {
+  const { source, left, forbidden } = state;
   const refs = wanted.map(({ to }) => to);
   const referring = new Map(wanted.map(({ from, to }) => [refKey(to), from]));
   return readAll(source, refs, signal, (part) => {
     const { type, namespace, name = '' } = part;
-    const place = namespace === undefined ? { name } : { namespace, name };
-    const key = refKey({ group: type.group, kind: type.kind, ...place });
+    const key = refKey({ group: type.group, kind: type.kind, name, ...definedFields({ namespace }) });
     left.push({ key, reason: 'NotReadable' });
     forbidden.push({ ...part, by: referring.get(key) });
   });
 }
 
 /** Lists possible Service backends in unselected namespaces that references have led into. */
-async function listNewNamespaces(
-  { supported, seen, candidates, listedNamespaces, forbidden }: SearchState,
-  source: SourceReader,
-  { excluded }: SupportOptions,
-  signal: AbortSignal,
-): Promise<void> {
+async function listNewNamespaces(state: SearchState, signal: AbortSignal): Promise<void> {
+  const { source, options, supported, seen, candidates, listedNamespaces, forbidden } = state;
   const namespaces = [...namespacesOf(objectsOf(supported))].flatMap((namespace) => namespace ?? []);
   const newNamespaces = namespaces.filter((namespace) => !listedNamespaces.has(namespace));
   if (newNamespaces.length === 0) return;
   const types = typesOf(source, [...BACKEND_KINDS]);
-  const wanted = types.filter(({ group, kind }) => !excluded({ group, kind, name: '' }));
+  const wanted = types.filter(({ group, kind }) => !options.excluded({ group, kind, name: '' }));
   const { objects } = await listKinds(source, wanted, newNamespaces, signal, (part) => forbidden.push(part));
   for (const [key, found] of objects) {
     seen.set(key, found);
@@ -173,18 +170,15 @@ async function listNewNamespaces(
 }
 
 /** Includes each object, or records why it is excluded. */
-function includeOrExclude(
-  { supported, left, seen, visited, denied }: SearchState,
-  found: readonly SourceObject[],
-  refusal: Refusal,
-): void {
+function includeOrExclude(state: SearchState, found: readonly SourceObject[]): void {
+  const { options, supported, left, seen, visited, denied } = state;
   for (const candidate of found) seen.set(keyOf(candidate), candidate);
   const reasonOf = omissionChecker({ get: (neighbour) => seen.get(neighbour)?.object });
   for (const candidate of found) {
     const key = keyOf(candidate);
     visited.add(key);
     const omission = isSystemComponent(candidate.object) ? 'ClusterOwned' : reasonOf(candidate.object);
-    const denial = omission === undefined ? refusal(candidate.object) : undefined;
+    const denial = omission === undefined ? options.refusal(candidate.object) : undefined;
     if (denial !== undefined)
       denied.push({
         object: key,

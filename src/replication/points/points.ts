@@ -168,11 +168,7 @@ async function eachArchived(
 }
 
 /** @throws PointDamagedError, StoreError */
-export async function checkArchive(
-  store: Store,
-  manifest: PointManifest,
-  signal: AbortSignal,
-): Promise<void> {
+export async function checkArchive(store: Store, manifest: PointManifest, signal: AbortSignal) {
   for await (const _ of archiveParts(store, manifest, signal)) signal.throwIfAborted();
 }
 
@@ -273,11 +269,8 @@ export async function collectHalfWritten(
     const startedAt =
       marker !== undefined && isOwn(marker, owner) ? fromRfc3339(marker.startedAt) : undefined;
     if (startedAt === undefined || elapsed(startedAt, now) <= HALF_WRITTEN_AGE) continue;
-    const problem = await storeProblem(
-      name,
-      erasePoint(store, mayDelete(name, { kind: 'Scratch' }), signal),
-      signal,
-    );
+    const erasing = erasePoint(store, mayDelete(name, { kind: 'Scratch' }), signal);
+    const problem = await storeProblem(name, erasing, signal);
     if (problem === undefined) removed.push(name);
     else problems.push(problem);
   }

@@ -78,7 +78,8 @@ async function decideOwnership(
   if (captured.metadata.namespace === undefined)
     return decide(captured, existing, scenario, { needs: requirementsOf(captured, point) });
   const { makers: managers, isSpared } = point.manifest.objects.find((entry) => entry.key === key) ?? {};
-  const known = await ownershipContext(context, { captured, existing, type }, signal);
+  const collision = { ...context, captured, existing, type };
+  const known = await ownershipContext(collision, signal);
   const facts = {
     ...known,
     managers,
@@ -89,7 +90,7 @@ async function decideOwnership(
   const decision = decide(captured, existing, scenario, facts);
   if (scenario.adoption === undefined) return decision;
   if (existing.kind === 'PersistentVolumeClaim') {
-    const creators = [...facts.owners, ...(await statefulSetsOf(context, existing, signal))];
+    const creators = [...facts.owners, ...(await statefulSetsOf(collision, signal))];
     const hasOwnCreator = creators.some((creator) => isOurs(creator, scenario));
     return decide(captured, existing, scenario, { ...facts, hasOwnCreator });
   }
@@ -110,13 +111,9 @@ function asAdopted({ point, scenario }: DecisionContext, live: KubeObject): Kube
   return { ...live, metadata: { ...live.metadata, labels, managedFields: [] } };
 }
 
-/** Returns the live StatefulSets of the point whose templates give a PVC its name. @throws KubeError */
-async function statefulSetsOf(
-  context: DecisionContext,
-  pvc: KubeObject,
-  signal: AbortSignal,
-): Promise<readonly KubeObject[]> {
-  const { cluster, point } = context;
+/** Returns the live StatefulSets of the point whose templates give the existing PVC its name. @throws KubeError */
+async function statefulSetsOf(context: Collision, signal: AbortSignal): Promise<readonly KubeObject[]> {
+  const { cluster, point, existing: pvc } = context;
   const sets = point.manifest.objects
     .flatMap(({ key }) => (key.startsWith('StatefulSet.apps/') ? (point.object(key) ?? []) : []))
     .filter((set) => pvcPrefixes(set).includes(parsePvcName(pvc).place));
@@ -130,17 +127,17 @@ export interface RestoreCandidate {
   readonly type: ResourceType;
 }
 
+/** A candidate whose name is taken in the target. */
+type Collision = DecisionContext & RestoreCandidate & { readonly existing: KubeObject };
+
 /** @throws KubeError */
-async function ownershipContext(
-  context: DecisionContext,
-  { captured, existing, type }: RestoreCandidate & { readonly existing: KubeObject },
-  signal: AbortSignal,
-): Promise<OwnershipContext> {
+async function ownershipContext(context: Collision, signal: AbortSignal): Promise<OwnershipContext> {
+  const { existing, type } = context;
   if (scenarioOf(existing) !== undefined) return {};
   const owners = await ownerChainOf(context.cluster, existing, signal);
   const hasNamespacedOwner = owners.some(({ metadata }) => metadata.namespace !== undefined);
   if (hasNamespacedOwner || controllersOf(existing).length === 0) return { owners };
-  const named = await namedBy(context, captured, existing, signal);
+  const named = await namedBy(context, signal);
   if (named.length > 0) return { owners, named };
   // Only their field managers are compared.
   const { name, namespace = '' } = existing.metadata;
@@ -159,12 +156,7 @@ async function ownershipContext(
  * Operators use this to link objects that they create without an owner reference.
  * @throws KubeError
  */
-async function namedBy(
-  { cluster, point }: DecisionContext,
-  captured: KubeObject,
-  existing: KubeObject,
-  signal: AbortSignal,
-): Promise<readonly KubeObject[]> {
+async function namedBy({ cluster, point, captured, existing }: Collision, signal: AbortSignal) {
   const [inSource, inTarget] = [captured, existing].map(({ metadata }) => ({
     ...metadata.labels,
     ...metadata.annotations,

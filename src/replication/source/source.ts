@@ -86,11 +86,8 @@ export async function listKinds(
     .flatMap((type) => namespaces.map((namespace) => ({ type, namespace })));
   const resourceVersions: Record<string, string> = {};
   await inParallel(lists, MAX_PARALLEL_REQUESTS, async ({ type, namespace }) => {
-    const list = await ifReadable(
-      source.list(type, namespace, signal),
-      { type, namespace, name: undefined },
-      onDenied,
-    );
+    const part = { type, namespace, name: undefined };
+    const list = await ifReadable(source.list(type, namespace, signal), part, onDenied);
     if (list === undefined) return;
     resourceVersions[`${kindName(type.group, type.kind)}/${namespace}`] = list.resourceVersion;
     for (const object of list.items) objects.set(keyOf({ object }), { object, type });

@@ -10,18 +10,25 @@ import { mayDelete, type Permit } from '../../domain/executions/deletion/may-del
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { createIfAbsent } from '../../system/kube/requests.ts';
-import { exists, StoreError } from '../../system/store/store.ts';
+import { exists, type Store, StoreError } from '../../system/store/store.ts';
 import type { Pruned, PruneRequest } from '../kept-points.ts';
 import { backupKey, manifestKey, nameOfKey, ownershipMarkerKey } from '../points/layout.ts';
 import { manifestKeys, surveyWithHolds } from '../points/list.ts';
-import { mayRemove, type Owner } from '../points/ownership-marker.ts';
+import { mayRemove } from '../points/ownership-marker.ts';
 import { collectHalfWritten } from '../points/points.ts';
 import { missingPoints, pruneSurveyed } from '../points/prune.ts';
 import { erasePoint } from '../points/publish.ts';
 import type { ScenarioIdentity } from '../scenario.ts';
 import { VeleroProblem, veleroType } from './location.ts';
 import { recordTransferResults } from './restore/data-mover-pvcs.ts';
-import { API_VERSION, hasOwnerLabels, ownerLabels, selectorFor, type VeleroDeps } from './settings.ts';
+import {
+  API_VERSION,
+  hasOwnerLabels,
+  ownerLabels,
+  selectorFor,
+  type VeleroDeps,
+  type VeleroSite,
+} from './settings.ts';
 import { isEnd, stageOf } from './stage.ts';
 
 /**
@@ -33,32 +40,25 @@ import { isEnd, stageOf } from './stage.ts';
  */
 async function removePoint(
   permit: Permit<string>,
-  scenario: ScenarioIdentity,
-  source: Cluster | undefined,
-  deps: VeleroDeps,
+  store: Store,
+  source: VeleroSite | undefined,
   signal: AbortSignal,
 ): Promise<void> {
   const { subject: name } = permit;
-  await deps.store.remove(manifestKey(name), signal);
-  const isRequested = source && (await discardBackup(name, scenario, source, deps, signal));
-  if (isRequested === true) await deps.store.remove(ownershipMarkerKey(name), signal);
-  if (isRequested === false) await erasePoint(deps.store, permit, signal);
+  await store.remove(manifestKey(name), signal);
+  const isRequested = source && (await discardBackup(name, source, signal));
+  if (isRequested === true) await store.remove(ownershipMarkerKey(name), signal);
+  if (isRequested === false) await erasePoint(store, permit, signal);
 }
 
 /**
  * Requests the deletion of a backup that is no point. On failure it is deleted later as an orphan.
  * @returns false if the source has no such backup with our labels, and undefined on failure
  */
-export async function discardBackup(
-  name: string,
-  scenario: ScenarioIdentity,
-  source: Cluster,
-  deps: VeleroDeps,
-  signal: AbortSignal,
-): Promise<boolean | undefined> {
-  const result = await orProblem(requestDeletion(name, scenario, source, deps, signal), signal);
+export async function discardBackup(name: string, source: VeleroSite, signal: AbortSignal) {
+  const result = await orProblem(requestDeletion(name, source, signal), signal);
   if (typeof result !== 'string') return result;
-  deps.log.warn({ backup: name, problem: result }, 'failed to clean up a backup, will retry later');
+  source.log.warn({ backup: name, problem: result }, 'failed to clean up a backup, will retry later');
   return undefined;
 }
 
@@ -71,35 +71,43 @@ const orProblem = <T>(work: Promise<T>, signal: AbortSignal): Promise<T | string
     return error.message;
   });
 
+/** Lists the scenario's Velero objects of one kind. @throws KubeError, VeleroProblem */
+export async function listOwn(
+  kind: 'Backup' | 'Restore',
+  purpose: 'Point' | 'Wave',
+  { cluster, scenario, settings: { namespace } }: VeleroSite,
+  signal: AbortSignal,
+) {
+  const type = await veleroType(cluster, kind, signal);
+  const { items } = await cluster.list(
+    type,
+    { namespace, labelSelector: selectorFor(scenario, purpose) },
+    signal,
+  );
+  return { items, remove: (name: string) => cluster.remove(type, { namespace, name }, signal) };
+}
+
 /**
  * Requests the deletion of the scenario's finished backups that have no point, which failed or killed captures leave.
- * @param isNeeded true for a backup that a running capture uses, or for a listed point whose manifest may reappear
  * Then removes unpublished files. Without the source, those that Velero is still writing cannot be told from leftovers.
+ * @param isNeeded true for a backup that a running capture uses, or for a listed point whose manifest may reappear
  * @returns the store's errors for the files that remain
  * @throws KubeError, VeleroProblem, StoreError
  */
-async function removeOrphans(
-  scenario: Owner,
-  source: Cluster,
-  isNeeded: (name: string) => boolean,
-  deps: VeleroDeps,
-  signal: AbortSignal,
-): Promise<readonly string[]> {
-  const type = await veleroType(source, 'Backup', signal);
-  const { namespace } = deps.settings;
-  const labelSelector = selectorFor(scenario, 'Point');
-  const { items } = await source.list(type, { namespace, labelSelector }, signal);
-  const published = new Set((await manifestKeys(deps.store, scenario, signal)).map(nameOfKey));
+async function removeOrphans(source: VeleroSite, isNeeded: (name: string) => boolean, signal: AbortSignal) {
+  const { store, clock, log, cluster, objective } = source;
+  const owner = { ...source.scenario, objective };
+  const { items } = await listOwn('Backup', 'Point', source, signal);
+  const published = new Set((await manifestKeys(store, owner, signal)).map(nameOfKey));
   for (const item of items) {
     const { name } = item.metadata;
     if (published.has(name) || isNeeded(name) || !isFinished(item)) continue;
     if (textAt(item, 'status', 'phase') !== 'Deleting')
-      deps.log.info({ backup: name, cluster: source.name }, 'deleting an orphaned backup');
-    await requestDeletion(name, scenario, source, deps, signal);
+      log.info({ backup: name, cluster: cluster.name }, 'deleting an orphaned backup');
+    await requestDeletion(name, source, signal);
   }
-  const { store, clock, log } = deps;
   const isKept = (name: string) => isNeeded(name) || items.some(({ metadata }) => metadata.name === name);
-  const { removed, problems } = await collectHalfWritten(store, scenario, isKept, clock.now(), signal);
+  const { removed, problems } = await collectHalfWritten(store, owner, isKept, clock.now(), signal);
   if (removed.length > 0)
     log.info({ backups: removed, store: store.location }, 'removed unpublished backups');
   return problems;
@@ -110,28 +118,17 @@ async function removeOrphans(
  * backups, and Backup objects whose Restore and files are already gone.
  * @throws KubeError, VeleroProblem, StoreError
  */
-export async function removeOldWaves(
-  scenario: ScenarioIdentity,
-  recovery: Cluster,
-  deps: VeleroDeps,
-  signal: AbortSignal,
-): Promise<void> {
-  const { namespace } = deps.settings;
-  const labelSelector = selectorFor(scenario, 'Wave');
-  const restores = await veleroType(recovery, 'Restore', signal);
-  const { items } = await recovery.list(restores, { namespace, labelSelector }, signal);
+export async function removeOldWaves(recovery: VeleroSite, signal: AbortSignal): Promise<void> {
+  const { items } = await listOwn('Restore', 'Wave', recovery, signal);
   const names = new Set(items.map(({ metadata }) => metadata.name));
   for (const item of items)
-    if (!deps.busy.has(item.metadata.name) && isFinished(item))
-      await removeWave(item.metadata.name, recovery, deps, signal);
-  const backups = await veleroType(recovery, 'Backup', signal);
-  const records = await recovery.list(backups, { namespace, labelSelector }, signal);
-  for (const { metadata } of records.items) {
-    const { name } = metadata;
-    // If its files exist, it may still be in creation. It has an ownership marker and is removed when that expires.
-    if (names.has(name) || (await exists(deps.store, backupKey(name), signal))) continue;
-    await recovery.remove(backups, { namespace, name }, signal);
-  }
+    if (!recovery.busy.has(item.metadata.name) && isFinished(item))
+      await removeWave(item.metadata.name, recovery, signal);
+  const records = await listOwn('Backup', 'Wave', recovery, signal);
+  // If its files exist, it may still be in creation. It has an ownership marker and is removed when that expires.
+  for (const { name } of records.items.map(({ metadata }) => metadata))
+    if (!names.has(name) && !(await exists(recovery.store, backupKey(name), signal)))
+      await records.remove(name);
 }
 
 /**
@@ -141,20 +138,18 @@ export async function removeOldWaves(
  * @param name the name of a finished Restore
  * @throws KubeError, StoreError
  */
-export async function removeWave(
-  name: string,
-  target: Cluster,
-  { store, settings: { namespace } }: VeleroDeps,
-  signal: AbortSignal,
-): Promise<void> {
-  await recordTransferResults(name, target, store, signal);
+export async function removeWave(name: string, target: VeleroSite, signal: AbortSignal): Promise<void> {
+  const { store, cluster, settings } = target;
+  await recordTransferResults(name, cluster, store, signal);
   for (const key of await store.list(`velero/restores/${name}/`, signal)) await store.remove(key, signal);
   // Delete only the files. A deletion through Velero would also delete the recovery point's snapshots.
   await erasePoint(store, mayDelete(name, { kind: 'Scratch' }), signal);
-  const restores = await veleroType(target, 'Restore', signal);
-  await target.remove(restores, { namespace, name }, signal);
-  const backups = await veleroType(target, 'Backup', signal);
-  await target.remove(backups, { namespace, name }, signal);
+  for (const kind of ['Restore', 'Backup'] as const)
+    await cluster.remove(
+      await veleroType(cluster, kind, signal),
+      { namespace: settings.namespace, name },
+      signal,
+    );
 }
 
 /**
@@ -162,20 +157,12 @@ export async function removeWave(
  * backup and are kept. Velero recreates such objects for as long as the files exist.
  * @throws KubeError, VeleroProblem, StoreError
  */
-async function removeStaleBackupCopies(
-  scenario: ScenarioIdentity,
-  recovery: Cluster,
-  deps: VeleroDeps,
-  signal: AbortSignal,
-): Promise<void> {
-  const type = await veleroType(recovery, 'Backup', signal);
-  const labelSelector = selectorFor(scenario, 'Point');
-  const { namespace } = deps.settings;
-  const { items } = await recovery.list(type, { namespace, labelSelector }, signal);
-  const published = new Set((await manifestKeys(deps.store, scenario, signal)).map(nameOfKey));
-  for (const { metadata } of items.filter((item) => hasOwnerLabels(item, scenario, 'Point')))
-    if (!published.has(metadata.name))
-      await recovery.remove(type, { namespace, name: metadata.name }, signal);
+async function removeStaleBackupCopies(recovery: VeleroSite, signal: AbortSignal): Promise<void> {
+  const { store, scenario } = recovery;
+  const backups = await listOwn('Backup', 'Point', recovery, signal);
+  const published = new Set((await manifestKeys(store, scenario, signal)).map(nameOfKey));
+  for (const { metadata } of backups.items.filter((item) => hasOwnerLabels(item, scenario, 'Point')))
+    if (!published.has(metadata.name)) await backups.remove(metadata.name);
 }
 
 /**
@@ -188,13 +175,9 @@ const isFinished = (backup: KubeObject): boolean => isEnd(stageOf(backup));
 const DELETION_RETRY_DELAY = minutes(10);
 
 /** @returns false if the source has no such backup with our labels. @throws KubeError, VeleroProblem */
-async function requestDeletion(
-  name: string,
-  scenario: ScenarioIdentity,
-  source: Cluster,
-  { settings: { namespace }, clock, log }: VeleroDeps,
-  signal: AbortSignal,
-): Promise<boolean> {
+async function requestDeletion(name: string, site: VeleroSite, signal: AbortSignal): Promise<boolean> {
+  const { scenario, cluster: source, clock, log } = site;
+  const { namespace } = site.settings;
   const backups = await veleroType(source, 'Backup', signal);
   const backup = await source.get(backups, { namespace, name }, signal);
   if (backup === undefined || !hasOwnerLabels(backup, scenario, 'Point')) return false;
@@ -210,15 +193,13 @@ async function requestDeletion(
     log.warn({ backup: name, cluster: source.name, errors }, 'Velero could not delete a backup; retrying');
     await source.remove(requests, { namespace, name }, signal);
   }
-  const labels = ownerLabels(scenario, 'Point');
-  const metadata = { name, namespace, labels };
-  const request = {
-    apiVersion: API_VERSION,
-    kind: 'DeleteBackupRequest',
-    metadata,
-    spec: { backupName: name },
-  };
-  await createIfAbsent(request, source, signal);
+  const metadata = { name, namespace, labels: ownerLabels(scenario, 'Point') };
+  const spec = { backupName: name };
+  await createIfAbsent(
+    { apiVersion: API_VERSION, kind: 'DeleteBackupRequest', metadata, spec },
+    source,
+    signal,
+  );
   return true;
 }
 
@@ -236,21 +217,21 @@ export async function prune(
   const source = sourceOf(deps, scenario);
   const listed = new Set(request.listed.map(({ name }) => name));
   const isNeeded = (name: string) => deps.busy.has(name) || listed.has(name);
-  const problems = source && (await orProblem(removeOrphans(owner, source, isNeeded, deps, signal), signal));
+  const problems = source && (await orProblem(removeOrphans(source, isNeeded, signal), signal));
   for (const problem of [problems ?? []].flat())
     log.warn({ problem }, 'failed to clean up after captures, will retry later');
   const survey = await surveyWithHolds(deps, scenario, signal);
   // A manifest without its archive is useless: deleting a backup through Velero also deletes its volume data.
   const archived = request.listed.filter(({ name }) => survey.damaged.every((point) => point.name !== name));
   const missing = await missingPoints(archived, survey, scenario, store, signal);
-  const remove = (permit: Permit<string>) => removePoint(permit, scenario, source, deps, signal);
+  const remove = (permit: Permit<string>) => removePoint(permit, store, source, signal);
   return pruneSurveyed({ listing: survey, owner, request, log, now: clock.now(), remove, missing }, signal);
 }
 
-/** Returns the source cluster, or undefined while it is unavailable. */
-function sourceOf({ clusters, settings }: VeleroDeps, scenario: ScenarioIdentity): Cluster | undefined {
-  const access = clusters.region(settings.sourceRegion, scenario);
-  return access.kind === 'available' ? access.cluster : undefined;
+/** @returns undefined while the source cluster is unavailable */
+function sourceOf(deps: VeleroDeps, scenario: ScenarioIdentity): VeleroSite | undefined {
+  const access = deps.clusters.region(deps.settings.sourceRegion, scenario);
+  return access.kind === 'available' ? { ...deps, scenario, cluster: access.cluster } : undefined;
 }
 
 /** See Engine.remove. @throws StoreError */
@@ -262,7 +243,7 @@ export async function removeOne(
 ): Promise<boolean> {
   if (!(await mayRemove(deps.store, permit.subject, { ...scenario, objective: deps.objective }, signal)))
     return false;
-  await removePoint(permit, scenario, sourceOf(deps, scenario), deps, signal);
+  await removePoint(permit, deps.store, sourceOf(deps, scenario), signal);
   return true;
 }
 
@@ -274,9 +255,10 @@ export async function collectGarbage(
   signal: AbortSignal,
 ): Promise<string | undefined> {
   if (region.name !== deps.settings.recoveryRegion) return undefined;
+  const recovery = { ...deps, scenario, cluster: region };
   const clean = async (): Promise<undefined> => {
-    await removeOldWaves(scenario, region, deps, signal);
-    await removeStaleBackupCopies(scenario, region, deps, signal);
+    await removeOldWaves(recovery, signal);
+    await removeStaleBackupCopies(recovery, signal);
   };
   return orProblem(clean(), signal);
 }

@@ -6,7 +6,7 @@ import type { KubeObject } from '../../api/object.ts';
 import { FIELD_MANAGER, SCENARIO_LABEL, scenarioLabel } from '../../api/ownership.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { Clock } from '../../domain/base/time.ts';
-import type { ScenarioClusters } from '../../system/kube/cluster.ts';
+import type { Cluster, ScenarioClusters } from '../../system/kube/cluster.ts';
 import type { Memory } from '../../system/memory/size-limits.ts';
 import { sha256 } from '../objects/digest.ts';
 import type { ListingDeps } from '../points/list.ts';
@@ -114,4 +114,10 @@ export interface VeleroDeps extends ListingDeps {
   readonly busy: Set<string>;
   /** The uid of the objective cluster, when known, is recorded in every point. */
   readonly objective: string | undefined;
+}
+
+/** A scenario's use of the Velero installation in one cluster. */
+export interface VeleroSite extends VeleroDeps {
+  readonly scenario: ScenarioIdentity;
+  readonly cluster: Cluster;
 }

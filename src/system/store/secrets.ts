@@ -9,19 +9,8 @@ import { StoreError } from './store.ts';
 /** Reads the data (base64) of a Secret in the operator's namespace; undefined when there is no such Secret. */
 export type SecretReader = (name: string, signal: AbortSignal) => Promise<Fields | undefined>;
 
-export interface SecretValues {
-  optional(key: string): string | undefined;
-  /** @throws StoreError */
-  required(key: string): string;
-}
-
 /** @param field the field below `spec.replication` that names the Secret. @throws StoreError, KubeError */
-export async function readSecret(
-  field: string,
-  name: string,
-  secrets: SecretReader,
-  signal: AbortSignal,
-): Promise<SecretValues> {
+export async function readSecret(field: string, name: string, secrets: SecretReader, signal: AbortSignal) {
   const data = await secrets(name, signal);
   const where = `Secret ${name} (spec.replication.${field})`;
   if (data === undefined)
@@ -31,6 +20,7 @@ export async function readSecret(
     const text = decodeText(Buffer.from(textAt(data, key) ?? '', 'base64')).trim();
     return text === '' ? undefined : text;
   };
+  /** @throws StoreError */
   const required = (key: string): string => {
     const text = optional(key);
     if (text === undefined) throw new StoreError('StoreUnauthorized', `${where} has no ${key}: add it`);

@@ -2,7 +2,6 @@
 
 import type { KubeObject } from '../../../api/object.ts';
 import type { CloudNativePGSpec } from '../../../api/v1alpha1/dr-scenario-replicators.ts';
-import type { Clock } from '../../../domain/base/time.ts';
 import { cloneOpening, testClone } from '../../../domain/data/cloudnative-pg/clones.ts';
 import { describePhase, isReplica } from '../../../domain/data/cloudnative-pg/cluster.ts';
 import { clusterReferences } from '../../../domain/data/cloudnative-pg/manifests.ts';
@@ -43,14 +42,14 @@ export function cloudNativePGReplicator(
   return {
     replicate: replication(pair, deps),
     prepareDemotion: (signal) => prepareDemotion(pair, signal),
-    demote: ({ isRollback }, signal) => demote(pair, isRollback, deps.clock, signal),
+    demote: ({ isRollback }, signal) => demote(pair, isRollback, signal),
     startPromotion: async (signal) => {
       const progress = await replacing(signal);
       return progress === undefined ? startPromotion(pair, signal) : finished(progress);
     },
     promote: async (promotion, signal) => {
       const progress = await replacing(signal);
-      return progress === undefined ? promote(pair, promotion, deps.clock, signal) : waiting(progress);
+      return progress === undefined ? promote(pair, promotion, signal) : waiting(progress);
     },
     test: (drTestId, signal) => cloneForTest(pair, drTestId, deps, signal),
   };
@@ -66,7 +65,7 @@ async function cloneForTest(
   const namespace = drTestNamespace(drTestId, from.namespace);
   const site = siteIn(to.region, { namespace, name: to.name }, subject, deps);
   const clone = await site.read(signal);
-  if (clone !== undefined) return promoteClone(clone, site, deps.clock, signal);
+  if (clone !== undefined) return promoteClone(clone, site, signal);
   const replica = await to.read(signal);
   if (replica === undefined) return failed(`there is no replica: ${to.title} does not exist`);
   const wanted = testClone(replica, namespace);
@@ -81,17 +80,12 @@ async function cloneForTest(
 }
 
 /** @throws KubeError */
-async function promoteClone(
-  clone: KubeObject,
-  site: Site,
-  clock: Clock,
-  signal: AbortSignal,
-): Promise<Progress> {
+async function promoteClone(clone: KubeObject, site: Site, signal: AbortSignal): Promise<Progress> {
   if (conditionOf(clone, 'Ready')?.status !== 'True')
     return waiting(`${site.title}: ${describePhase(clone)}`);
   if (isReplica(clone)) await site.patch(clone, { spec: { replica: { enabled: false } } }, signal);
   const instance = await site.instance(clone, signal);
   if (typeof instance === 'string' || !instance.isPrimary) return waiting(`promoting ${site.title}`);
   const result = `${site.title} is a writable clone of the replica`;
-  return afterRestart({ site, cluster: clone, instance }, result, clock, signal);
+  return afterRestart(site, clone, instance, result, signal);
 }

@@ -2,7 +2,7 @@
 import { at, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { FENCE_EXEMPT_LABEL } from '../../../api/v1alpha1/dr-scenario-replicators.ts';
-import { type Clock, elapsed, seconds } from '../../../domain/base/time.ts';
+import { elapsed, seconds } from '../../../domain/base/time.ts';
 import {
   areInstancesFenced,
   demotedAt,
@@ -66,9 +66,9 @@ const laterMove = ({ title }: Site): Progress => failed(`a later move has change
 export async function demote(
   { from, subject }: Pair,
   isRollback: boolean,
-  clock: Clock,
   signal: AbortSignal,
 ): Promise<Progress> {
+  const { clock } = from;
   const cluster = await from.read(signal);
   if (cluster === undefined) return failed(`there is no ${from.title}`);
   if (epochOf(cluster) > subject.epoch) return laterMove(from);
@@ -120,7 +120,6 @@ const isSettledReplica = (cluster: KubeObject): boolean =>
 export async function promote(
   { from, to, subject }: Pair,
   { from: state, token }: Promotion,
-  clock: Clock,
   signal: AbortSignal,
 ): Promise<Progress> {
   const cluster = await to.read(signal);
@@ -133,7 +132,7 @@ export async function promote(
       return waiting(`${to.title} is still being demoted`);
     if (typeof instance === 'string' && !(state === 'Lost' && isSettledReplica(cluster)))
       return waiting(`${to.title}: ${instance}`);
-    if (state === 'Running' && !(await stopPrimary(from, clock, signal)))
+    if (state === 'Running' && !(await stopPrimary(from, signal)))
       return waiting(`stopping the primary in ${from.region}`);
     // A planned move keeps the exemption from the fence until it has ended, because a rollback needs the Pods.
     const patch = promotionPatch(cluster, subject.epoch, { token, isExempt: token !== undefined });
@@ -153,34 +152,29 @@ export async function promote(
   if (!instance.isPrimary || !isAccepted) return waiting(`promoting ${to.title}: ${describePhase(cluster)}`);
   if (token === undefined && !(await havePodsExemption(to, false, signal)))
     return waiting(`waiting for CloudNativePG to label the Pods of ${to.title}`);
-  return afterRestart({ site: to, cluster, instance }, `${to.title} accepts writes`, clock, signal);
+  return afterRestart(to, cluster, instance, `${to.title} accepts writes`, signal);
 }
 
 /** Longer than the instance manager takes from its checkpoint until it has reloaded the settings. */
 const RELOAD_TIME = seconds(2);
 
-interface Promoted {
-  readonly site: Site;
-  /** Both as the caller has just read them. */
-  readonly cluster: KubeObject;
-  readonly instance: InstanceStatus;
-}
-
 /**
  * Finishes a promotion once no restart is imminent. See domain/data/cloudnative-pg/restarts.ts.
+ * @param cluster as the caller has just read it, like `instance`
  * @param result the message once it has finished
  * @throws KubeError
  */
 export async function afterRestart(
-  { site, cluster, instance }: Promoted,
+  site: Site,
+  cluster: KubeObject,
+  instance: InstanceStatus,
   result: string,
-  clock: Clock,
   signal: AbortSignal,
 ): Promise<Progress> {
-  let restart = restartOf(cluster, instance, clock.now());
+  let restart = restartOf(cluster, instance, site.clock.now());
   if (restart === 'None') {
-    await clock.sleep(RELOAD_TIME, signal);
-    restart = await readRestart(site, clock, signal);
+    await site.clock.sleep(RELOAD_TIME, signal);
+    restart = await readRestart(site, signal);
   }
   if (restart === 'Imminent')
     return waiting(`waiting for CloudNativePG to restart the promoted ${site.title}`);
@@ -188,19 +182,19 @@ export async function afterRestart(
 }
 
 /** An instance that does not answer is taken to be restarting. @throws KubeError */
-async function readRestart(site: Site, clock: Clock, signal: AbortSignal): Promise<Restart> {
+async function readRestart(site: Site, signal: AbortSignal): Promise<Restart> {
   const cluster = await site.read(signal);
   if (cluster === undefined) return 'Imminent';
   const instance = await site.instance(cluster, signal);
-  return typeof instance === 'string' ? 'Imminent' : restartOf(cluster, instance, clock.now());
+  return typeof instance === 'string' ? 'Imminent' : restartOf(cluster, instance, site.clock.now());
 }
 
 const FENCING_DEADLINE = seconds(2);
 
 /** Stops a primary that is still running, which then sends its remaining WAL. @returns false while it runs */
-async function stopPrimary(site: Site, clock: Clock, signal: AbortSignal): Promise<boolean> {
+async function stopPrimary(site: Site, signal: AbortSignal): Promise<boolean> {
   try {
-    return await withinDeadline(clock, FENCING_DEADLINE, signal, async (bounded) => {
+    return await withinDeadline(site.clock, FENCING_DEADLINE, signal, async (bounded) => {
       const cluster = await site.read(bounded);
       if (cluster === undefined) return true;
       if (areInstancesFenced(cluster)) return typeof (await site.instance(cluster, bounded)) === 'string';

@@ -41,6 +41,7 @@ export interface Site extends NamespacedName {
   readonly region: string;
   /** For messages. */
   readonly title: string;
+  readonly clock: Clock;
   api(): Cluster;
   /** The Cluster beside this one through which a replica is cloned again. */
   staging(): Site;
@@ -63,6 +64,7 @@ export function siteIn(region: string, key: NamespacedName, subject: Subject, de
     ...key,
     region,
     title: `Cluster ${namespace}/${name} in ${region}`,
+    clock: deps.clock,
     api,
     staging: () =>
       siteIn(region, { namespace, name: boundedName(`${name}-reclone`, MAX_NAME) }, subject, deps),

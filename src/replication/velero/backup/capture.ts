@@ -21,11 +21,10 @@ import { discardBackup } from '../clean.ts';
 import { checkLocation } from '../location.ts';
 import type { VeleroDeps, VeleroSettings } from '../settings.ts';
 import type { Stage } from '../stage.ts';
-import { awaitAndPublish, waitForBackup } from './publish.ts';
+import { awaitAndPublish, type VeleroCapture, waitForBackup } from './publish.ts';
 import {
   createBackup,
   FROZEN_QUEUE_TIMEOUT,
-  type NewBackup,
   type Requested,
   requestBackup,
   requestedClass,
@@ -47,7 +46,8 @@ export async function capture(
   await checkStoreWritable(store, scenario, signal);
   const recoveryWarnings = await checkRecovery(recovery, settings, signal);
   const capturedAt = toRfc3339(clock.now());
-  const live = await collectKnown(spec, scenario, source, deps, signal);
+  const site = { ...deps, scenario, spec, cluster: source };
+  const live = await collectKnown(site, signal);
   // These problems would make the whole backup useless, so they are detected before it is requested.
   const order = restoreOrderOf(live, spec, []);
   if (order.kind !== 'graph') return order;
@@ -76,16 +76,16 @@ export async function capture(
   try {
     const copied =
       isSourceFenced || (isRequested && !hasCaptureHooks(spec.replication.hooks))
-        ? await copyCurrent(request, backup, deps, signal)
-        : await copyBetweenHooks(request, backup, deps, signal);
+        ? await copyCurrent(request, site, signal)
+        : await copyBetweenHooks(request, site, signal);
     if (copied.kind === 'done') {
       const { value: requested } = copied;
       const withheld = forbiddenReadWarnings(live.forbidden, spec.source.region);
       const sourceWarnings = [...live.unknownNameWarnings, ...withheld, ...failedApiWarnings(live.kinds)];
       const warnings = [...recoveryWarnings, ...sourceWarnings, ...copied.warnings];
-      return await awaitAndPublish({ ...regions, requested, warnings, live, scenario, spec }, deps, signal);
+      return await awaitAndPublish({ ...regions, requested, warnings, live, site }, signal);
     }
-    for (const name of requestedNames) await discardBackup(name, scenario, source, deps, signal);
+    for (const name of requestedNames) await discardBackup(name, site, signal);
     return { kind: 'incomplete', messages: copied.messages };
   } finally {
     for (const name of requestedNames) deps.busy.delete(name);
@@ -93,21 +93,16 @@ export async function capture(
 }
 
 /** @throws KubeError, also if discovery fails for a kind in the newest point; StoreError, InvalidRulesError */
-async function collectKnown(
-  spec: DRScenarioSpec,
-  scenario: ScenarioIdentity,
-  source: Cluster,
-  deps: VeleroDeps,
-  signal: AbortSignal,
-): Promise<Collection> {
+async function collectKnown(site: VeleroCapture, signal: AbortSignal): Promise<Collection> {
+  const { spec, scenario, cluster: source, memory } = site;
   // Velero's archive is read into memory whole, so offloaded values count as in memory too.
-  const budget = deps.memory.budget(scenarioKey(scenario), (object) => {
+  const budget = memory.budget(scenarioKey(scenario), (object) => {
     const { total } = sizeOf(object);
     return { total, inMemory: total };
   });
   const live = await collect(spec, source, signal, budget);
   if (live.kinds.failed.length === 0) return live;
-  const newest = await newestPoint(deps, scenario, signal);
+  const newest = await newestPoint(site, scenario, signal);
   const captured = newest?.manifest.objects.map(({ key }) => key) ?? [];
   assertCapturedKindsServed(live.kinds, captured, spec.resources, source.name);
   return live;
@@ -149,19 +144,17 @@ async function checkRecovery(
  */
 async function copyBetweenHooks(
   request: () => Promise<Requested>,
-  { scenario, spec, source }: NewBackup,
-  deps: VeleroDeps,
+  site: VeleroCapture,
   signal: AbortSignal,
 ): Promise<HookedResult<Requested>> {
-  const { hooks, volumes } = spec.replication;
-  const captureHooks = hooks.filter((hook) => !isRestoreHook(hook));
+  const { scenario, spec, cluster: source, settings, clock } = site;
+  const captureHooks = spec.replication.hooks.filter((hook) => !isRestoreHook(hook));
   if (captureHooks.length === 0) return { kind: 'done', value: await request(), warnings: [] };
-  await untilIdle(source, deps.settings.namespace, scenario, deps.clock, signal);
-  const copied = await withCaptureHooks(captureHooks, source, deps, signal, async () => {
+  await untilIdle(source, settings.namespace, scenario, clock, signal);
+  const copied = await withCaptureHooks(captureHooks, source, site, signal, async () => {
     const requested = await request();
     if (requested.isAdopted) return requested;
-    const options = { source, volumes, stopAt: isCopied, queued: FROZEN_QUEUE_TIMEOUT };
-    await waitForBackup(requested.name, options, deps, signal);
+    await waitForBackup(requested.name, site, signal, { stopAt: isCopied, queued: FROZEN_QUEUE_TIMEOUT });
     return requested;
   });
   if (copied.kind === 'failed' || !copied.value.isAdopted) return copied;
@@ -178,19 +171,13 @@ async function copyBetweenHooks(
  */
 async function copyCurrent(
   request: (start: typeof requestBackup) => Promise<Requested>,
-  { spec, source }: NewBackup,
-  deps: VeleroDeps,
+  site: VeleroCapture,
   signal: AbortSignal,
 ): Promise<HookedResult<Requested>> {
   const first = await request(requestBackup);
   if (!first.isAdopted) return { kind: 'done', value: first, warnings: [] };
   // Velero runs one backup at a time, and a request that it does not pick up counts as a failure.
-  await waitForBackup(
-    first.name,
-    { source, volumes: spec.replication.volumes, stopAt: isCopied },
-    deps,
-    signal,
-  );
+  await waitForBackup(first.name, site, signal, { stopAt: isCopied });
   return { kind: 'done', value: await request(createBackup), warnings: [] };
 }
 

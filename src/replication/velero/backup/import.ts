@@ -15,7 +15,7 @@ import { emptyIfOversized } from '../../../system/store/limits.ts';
 import { exists, type Store } from '../../../system/store/store.ts';
 import { type Imported, PointDamagedError, type Unorderable } from '../../engine.ts';
 import { archiveKey, backupKey, logKey } from '../../points/layout.ts';
-import { type DecryptedManifest, decryptManifest, writeManifest } from '../../points/manifest-file.ts';
+import { decryptManifest, writeManifest } from '../../points/manifest-file.ts';
 import { parseJson } from '../../points/record-file.ts';
 import { isSameName, type ScenarioIdentity } from '../../scenario.ts';
 import { readBackupFile } from '../results/results.ts';
@@ -40,7 +40,18 @@ export async function importVeleroBackup(
   const { store } = deps;
   const known = await decryptManifest(store, name, signal);
   const volumeInfo = await readBackupFile(store, name, 'volumeinfo.json.gz', signal);
-  if (known !== undefined) return knownPoint(known, name, scenario, spec, volumeInfo);
+  if (known?.kind === 'damaged')
+    return unusable(`the manifest of recovery point ${name} cannot be read; use another point`);
+  if (known !== undefined) {
+    const { manifest } = known.point;
+    const owner = manifest.scenario;
+    if (!isSameName(owner, scenario))
+      return unusable(`recovery point ${name} belongs to the scenario ${owner.namespace}/${owner.name}`);
+    // Empty PVCs must be accepted for each restore of an imported point. A captured one names its objective cluster.
+    const problem =
+      manifest.objective === undefined ? unrestorableData(manifest, volumeInfo, spec) : undefined;
+    return problem === undefined ? { kind: 'imported', point: known.point } : unusable(problem);
+  }
   const backup = await emptyIfOversized(store.get(backupKey(name), signal));
   const record = backup && fieldsAt(parseJson(backup));
   if (record === undefined) return { kind: 'not-found' };
@@ -105,13 +116,8 @@ async function checkPartiallyFailed(
   const { name } = manifest;
   const summary = `Velero backup ${name} is PartiallyFailed`;
   const results = await readBackupFile(store, name, 'results.gz', signal);
-  if (results === undefined)
-    return withLog(
-      `${summary}, and its results file is missing from ${store.location}`,
-      logKey(name),
-      store,
-      signal,
-    );
+  const withoutResults = `${summary}, and its results file is missing from ${store.location}`;
+  if (results === undefined) return withLog(withoutResults, logKey(name), store, signal);
   const operations = pvcOperations(await readBackupFile(store, name, 'itemoperations.json.gz', signal));
   const failed = failedVolumes(manifest.volumesWithoutData, volumeInfo, operations);
   if (failed.length > 0) return `${summary}: ${failed.slice(0, 3).join('; ')}`;
@@ -122,26 +128,6 @@ async function checkPartiallyFailed(
 }
 
 const unusable = (message: string): Imported => ({ kind: 'unusable', message });
-
-/** Empty PVCs must be accepted for each restore, not only for the first. */
-function knownPoint(
-  file: DecryptedManifest,
-  name: string,
-  scenario: ScenarioIdentity,
-  spec: DRScenarioSpec,
-  volumeInfo: unknown,
-): Imported {
-  if (file.kind === 'damaged')
-    return unusable(`the manifest of recovery point ${name} cannot be read; use another point`);
-  const owner = file.point.manifest.scenario;
-  if (!isSameName(owner, scenario))
-    return unusable(`recovery point ${name} belongs to the scenario ${owner.namespace}/${owner.name}`);
-  const { manifest } = file.point;
-  // A point that an operator captured names its objective cluster.
-  const dataProblem =
-    manifest.objective === undefined ? unrestorableData(manifest, volumeInfo, spec) : undefined;
-  return dataProblem === undefined ? { kind: 'imported', point: file.point } : unusable(dataProblem);
-}
 
 function explain(name: string, result: Unorderable): string {
   if (result.kind === 'nothing-selected')

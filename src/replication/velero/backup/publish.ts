@@ -2,12 +2,10 @@
 import { numberAt } from '../../../api/fields.ts';
 import { isPresent, refOf } from '../../../api/object.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
-import type { VolumesSpec } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import { fromRfc3339 } from '../../../domain/base/time.ts';
 import { nextSequence } from '../../../domain/data/points/point-order.ts';
 import { previouslyCopiedPvcs } from '../../../domain/data/volumes/carry-forward.ts';
 import { snapshotTimeoutOf } from '../../../domain/data/volumes/snapshots.ts';
-import type { Cluster } from '../../../system/kube/cluster.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
 import { createIfAbsent, MAX_PARALLEL_REQUESTS } from '../../../system/kube/requests.ts';
 import { qualifiedResource } from '../../../system/kube/resource-types.ts';
@@ -20,68 +18,62 @@ import { archiveKey, logKey } from '../../points/layout.ts';
 import { manifestKeys, publishedPoints } from '../../points/list.ts';
 import { writeManifest } from '../../points/manifest-file.ts';
 import { newestPoint } from '../../points/points.ts';
-import type { ScenarioIdentity } from '../../scenario.ts';
 import { volumeNameOf } from '../../volumes/kinds.ts';
 import { discardBackup } from '../clean.ts';
 import { VeleroProblem, veleroType } from '../location.ts';
 import { messagesAbout, readBackupFile, readResults } from '../results/results.ts';
 import { describeLogErrors, withLog } from '../results/velero-log.ts';
 import { failedVolumes, pvcOperations } from '../results/volume-info.ts';
-import type { VeleroDeps } from '../settings.ts';
+import type { VeleroSite } from '../settings.ts';
 import { type Ended, untilEnded, type WaitOptions } from '../until-ended.ts';
 import { type Assembled, assemble } from './assemble.ts';
 import { withErrorWarning } from './partially-failed.ts';
 import { copyOf, dataLossMessages, type Requested, unmetRequests, wantsData } from './request.ts';
 
-export interface Run extends Regions {
+/** `cluster` is the source. */
+export interface VeleroCapture extends VeleroSite {
+  readonly spec: DRScenarioSpec;
+}
+
+interface Run extends Regions {
+  readonly site: VeleroCapture;
   readonly requested: Requested;
   /** Warnings about an unreachable recovery region, undiscoverable APIs and tolerated hook failures. */
   readonly warnings: readonly string[];
   /** The state of the source just before the Backup was requested. */
   readonly live: Collection;
-  readonly scenario: ScenarioIdentity;
-  readonly spec: DRScenarioSpec;
 }
 
 /** @throws VeleroProblem, KubeError, StoreError, InvalidRulesError */
-export async function awaitAndPublish(
-  run: Run,
-  deps: VeleroDeps,
-  signal: AbortSignal,
-): Promise<CaptureResult> {
-  const { requested, source, spec, recovery } = run;
-  const { volumes } = spec.replication;
-  const ended = await waitForBackup(requested.name, { source, volumes }, deps, signal);
+export async function awaitAndPublish(run: Run, signal: AbortSignal): Promise<CaptureResult> {
+  const { requested, site, recovery } = run;
+  const ended = await waitForBackup(requested.name, site, signal);
   await run.beforePublish?.().catch(async (error: unknown) => {
     // The next capture would otherwise adopt it.
-    await discardBackup(requested.name, run.scenario, source, deps, signal);
+    await discardBackup(requested.name, site, signal);
     throw error;
   });
-  const result = await publishEnded(ended, run, deps, signal);
+  const result = await publishEnded(ended, run, signal);
   if (result.kind !== 'captured') {
-    await discardBackup(requested.name, run.scenario, source, deps, signal);
+    await discardBackup(requested.name, site, signal);
     return result;
   }
   // Velero's own sync takes up to two minutes. A missing copy only delays users of the `velero` CLI.
   const error =
     recovery && (await orError(createIfAbsent(copyOf(ended.object), recovery, signal), KubeError, signal));
   if (error !== undefined)
-    deps.log.warn(
+    site.log.warn(
       { cluster: recovery?.name, backup: requested.name, problem: error.message },
       'failed to copy the Backup object; Velero will sync it to this cluster automatically',
     );
   return result;
 }
 
-async function publishEnded(
-  { stage, object }: Ended,
-  run: Run,
-  deps: VeleroDeps,
-  signal: AbortSignal,
-): Promise<CaptureResult> {
+async function publishEnded({ stage, object }: Ended, run: Run, signal: AbortSignal): Promise<CaptureResult> {
   const { name } = run.requested;
   const subject = `Velero backup ${name}`;
-  const { store } = deps;
+  const { site } = run;
+  const { store, scenario, spec, objective } = site;
   if (stage.kind === 'failed')
     return incomplete(`${subject} failed: ${await withLog(stage.reason, logKey(name), store, signal)}`);
   const deleted = await deletedNamespaceMessages(run.live, run.source, signal);
@@ -96,19 +88,16 @@ async function publishEnded(
   if (capturedAt === undefined)
     return incomplete(`${subject} has no valid capture time; a new backup will be created`);
   const { live, warnings, baselines, lastGood } = run;
-  const newest = await newestPoint(deps, run.scenario, signal);
+  const newest = await newestPoint(site, scenario, signal);
   const isHealthy = run.isSourceHealthy === true && run.isSourceFenced !== true;
   const context = { before: newest?.manifest, isHealthy, baselines, lastGood, capturedAt };
-  const contents = { ...context, name, volumeInfo, live, warnings, objective: deps.objective };
-  const assembled = await orError(
-    assemble(contents, run.scenario, run.spec, deps, signal),
-    PointDamagedError,
-  );
+  const contents = { ...context, name, volumeInfo, live, warnings, objective };
+  const assembled = await orError(assemble(contents, scenario, spec, site, signal), PointDamagedError);
   if (assembled instanceof PointDamagedError) return incomplete(assembled.message);
   if (assembled.kind !== 'assembled') return assembled;
   const results = await readBackupFile(store, name, 'results.gz', signal);
   const isPartial = stage.kind === 'partially-failed';
-  const problems = await problemsOf(assembled, run, { volumeInfo, results }, deps, signal);
+  const problems = await problemsOf(assembled, run, { volumeInfo, results }, signal);
   const [first, ...others] = problems;
   if (first !== undefined) {
     const reported = problems.join('; ');
@@ -118,8 +107,8 @@ async function publishEnded(
   const complete = isPartial
     ? withErrorWarning(assembled.manifest, results, numberAt(object, 'status', 'errors'))
     : assembled.manifest;
-  const keys = await manifestKeys(deps.store, run.scenario, signal);
-  const sequence = nextSequence(await publishedPoints(deps, run.scenario, keys, signal));
+  const keys = await manifestKeys(store, scenario, signal);
+  const sequence = nextSequence(await publishedPoints(site, scenario, keys, signal));
   // Velero has written the archive, so only the manifest is encrypted. Its signature still covers both.
   const key = await requiredKey(store, signal);
   return { kind: 'captured', point: await writeManifest(store, { ...complete, sequence }, key, signal) };
@@ -130,13 +119,13 @@ async function problemsOf(
   { manifest, archived }: Extract<Assembled, { kind: 'assembled' }>,
   run: Run,
   { volumeInfo, results }: { readonly volumeInfo: unknown; readonly results: unknown },
-  deps: VeleroDeps,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
-  const { live, requested, scenario, spec } = run;
+  const { live, requested, site } = run;
+  const { store, scenario, spec } = site;
   const missing = await missingObjects(archived, run, results, signal);
   const operations = pvcOperations(
-    await readBackupFile(deps.store, requested.name, 'itemoperations.json.gz', signal),
+    await readBackupFile(store, requested.name, 'itemoperations.json.gz', signal),
   );
   const failed = failedVolumes(manifest.volumesWithoutData, volumeInfo, operations);
   if (failed.length > 0) return [...missing, ...failed];
@@ -145,7 +134,7 @@ async function problemsOf(
   const unmet = unmetRequests(bound, spec);
   const omitted = wantsData(spec) ? bound.filter(({ strategy }) => strategy === 'Exclude') : [];
   if (unmet.length > 0 || omitted.length === 0) return [...missing, ...unmet];
-  const newest = await newestPoint(deps, scenario, signal);
+  const newest = await newestPoint(site, scenario, signal);
   return [...missing, ...dataLossMessages(omitted, previouslyCopiedPvcs(newest?.manifest, spec))];
 }
 
@@ -154,18 +143,14 @@ const incomplete = (...messages: readonly string[]): CaptureResult => ({ kind: '
 /** @throws what {@link untilEnded} throws */
 export async function waitForBackup(
   name: string,
-  {
-    source,
-    volumes,
-    ...options
-  }: Pick<WaitOptions, 'stopAt' | 'queued'> & { source: Cluster; volumes: VolumesSpec },
-  deps: VeleroDeps,
+  site: VeleroCapture,
   signal: AbortSignal,
+  options?: Pick<WaitOptions, 'stopAt' | 'queued'>,
 ): Promise<Ended> {
-  const type = await veleroType(source, 'Backup', signal);
-  const { namespace } = deps.settings;
-  const waitOptions = { ...options, snapshots: snapshotTimeoutOf(volumes) };
-  return untilEnded({ cluster: source, type, namespace, name }, waitOptions, deps, signal);
+  const { cluster, settings, spec } = site;
+  const type = await veleroType(cluster, 'Backup', signal);
+  const waitOptions = { ...options, snapshots: snapshotTimeoutOf(spec.replication.volumes) };
+  return untilEnded({ cluster, type, namespace: settings.namespace, name }, waitOptions, site, signal);
 }
 
 const MAX_LISTED_OBJECTS = 20;

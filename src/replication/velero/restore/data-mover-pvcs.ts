@@ -119,10 +119,8 @@ export async function selectNodesFor(
   for (const { pvc, node } of choices) {
     if (node === undefined) continue;
     // The resource version makes the patch fail if the scheduler has selected a node meanwhile.
-    const metadata = {
-      resourceVersion: pvc.metadata.resourceVersion,
-      annotations: { [SELECTED_NODE]: node },
-    };
+    const { resourceVersion } = pvc.metadata;
+    const metadata = { resourceVersion, annotations: { [SELECTED_NODE]: node } };
     await target.mergePatch(type, pvc.metadata, { metadata }, signal);
   }
   return choices

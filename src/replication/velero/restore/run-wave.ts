@@ -14,7 +14,7 @@ import { inParallel } from '../../../system/runtime/parallel.ts';
 import { type Store, StoreError } from '../../../system/store/store.ts';
 import type { OpenPoint } from '../../engine.ts';
 import type { ScenarioIdentity } from '../../scenario.ts';
-import { removeOldWaves, removeWave } from '../clean.ts';
+import { listOwn, removeOldWaves, removeWave } from '../clean.ts';
 import { checkLocation, veleroType } from '../location.ts';
 import {
   type RestoredAs,
@@ -30,9 +30,9 @@ import {
   ownerLabels,
   pointOfWave,
   restoreFile,
-  selectorFor,
   type VeleroDeps,
   type VeleroSettings,
+  type VeleroSite,
   waveName,
 } from '../settings.ts';
 import { describeStage, type End, ITEM_OPERATION_HOURS, isEnd, type Stage } from '../stage.ts';
@@ -57,29 +57,32 @@ export type WaveResult =
   /** The next call finds the Restore and continues to wait for it. */
   | { readonly kind: 'unfinished'; readonly message: string };
 
+/** `cluster` is the target. */
+type Wave = VeleroSite & Pick<WaveContext, 'point'>;
+
 /** A call returns after this time, so that the waiting step can report progress. */
 const MAX_WAIT_PER_CALL = millis(15_000);
 
 /** @throws VeleroProblem, KubeError, StoreError */
 export async function runWave(
   keys: readonly string[],
-  wave: WaveContext,
+  { point, scenario, target }: WaveContext,
   deps: VeleroDeps,
   signal: AbortSignal,
 ): Promise<WaveResult> {
-  const { point, scenario, target } = wave;
+  const wave = { ...deps, point, scenario, cluster: target };
   const pvcs = await dataMoverPvcs(keys, point, target, signal);
   const isOver = ![...pvcs.values()].some(awaitsDataMover);
-  if (isOver && (await absentOf(keys, point, target, signal)).length === 0) {
-    await cleanUp(wave, deps, signal);
+  if (isOver && (await absentOf(keys, wave, signal)).length === 0) {
+    await cleanUp(wave, signal);
     return { kind: 'ended', failed: unpopulatedPvcs(pvcs), warnings: [] };
   }
   const { settings, store, clock } = deps;
   // Read access is enough: Antipode writes the temporary backup, and Velero writes restore results even if ReadOnly.
   await checkLocation(target, settings, 'read', signal);
-  const earlier = await awaitEarlierWaves(keys, wave, deps, signal);
+  const earlier = await awaitEarlierWaves(keys, wave, signal);
   if (earlier.kind === 'unfinished' || earlier.failed.size > 0) return earlier;
-  const absent = await absentOf(keys, point, target, signal);
+  const absent = await absentOf(keys, wave, signal);
   if (absent.length === 0)
     return { ...earlier, failed: unpopulatedPvcs(await dataMoverPvcs(keys, point, target, signal)) };
   const name = waveName(point.manifest.name, absent);
@@ -94,7 +97,7 @@ export async function runWave(
   const derived = await derive(derivation, toRfc3339(clock.now()), store, signal);
   await createIfAbsent(derived.record, target, signal);
   await createIfAbsent(restoreRequest(derived, scenario, settings), target, signal);
-  const answer = await awaitWave(name, absent, wave, deps, signal);
+  const answer = await awaitWave(name, absent, wave, signal);
   if (answer.kind === 'unfinished') return answer;
   return { ...answer, warnings: [...earlier.warnings, ...answer.warnings] };
 }
@@ -103,18 +106,12 @@ export async function runWave(
  * Cleans up when there is nothing to restore. A killed operator may have left a finished Restore, and after a failover
  * no pruning runs soon that would remove it.
  */
-async function cleanUp(
-  { scenario, target }: WaveContext,
-  deps: VeleroDeps,
-  signal: AbortSignal,
-): Promise<void> {
-  if ((await target.typeFor({ group: GROUP, kind: 'Restore' }, signal)) === undefined) return;
-  const error = await orError(removeOldWaves(scenario, target, deps, signal), StoreError);
-  if (error !== undefined)
-    deps.log.warn(
-      { cluster: target.name, problem: error.message },
-      'failed to clean up after restores, will retry later',
-    );
+async function cleanUp(wave: Wave, signal: AbortSignal): Promise<void> {
+  const { cluster, log } = wave;
+  if ((await cluster.typeFor({ group: GROUP, kind: 'Restore' }, signal)) === undefined) return;
+  const problem = (await orError(removeOldWaves(wave, signal), StoreError))?.message;
+  if (problem !== undefined)
+    log.warn({ cluster: cluster.name, problem }, 'failed to clean up after restores, will retry later');
 }
 
 /**
@@ -123,24 +120,20 @@ async function cleanUp(
  */
 async function awaitEarlierWaves(
   keys: readonly string[],
-  wave: WaveContext,
-  deps: VeleroDeps,
+  wave: Wave,
   signal: AbortSignal,
 ): Promise<WaveResult> {
-  const { scenario, target } = wave;
-  const type = await veleroType(target, 'Restore', signal);
-  const labelSelector = selectorFor(scenario, 'Wave');
-  const { items } = await target.list(type, { namespace: deps.settings.namespace, labelSelector }, signal);
+  const { items } = await listOwn('Restore', 'Wave', wave, signal);
   const warnings: ResultMessage[] = [];
   for (const { metadata } of items) {
     // The results of a Restore that is being deleted have already been read.
     if (metadata.deletionTimestamp !== undefined) continue;
-    const answer = await awaitWave(metadata.name, keys, wave, deps, signal);
+    const answer = await awaitWave(metadata.name, keys, wave, signal);
     // It must end first, or its transfer could fill a new PVC of the same name with the other point's data.
     if (answer.kind === 'unfinished' && pointOfWave(metadata.name) !== wave.point.manifest.name)
       return {
         ...answer,
-        message: `${answer.message}. An earlier attempt started it from another recovery point. If it is stuck, run in ${target.name}: kubectl -n ${deps.settings.namespace} delete restores.velero.io ${metadata.name}`,
+        message: `${answer.message}. An earlier attempt started it from another recovery point. If it is stuck, run in ${wave.cluster.name}: kubectl -n ${wave.settings.namespace} delete restores.velero.io ${metadata.name}`,
       };
     if (answer.kind === 'unfinished' || answer.failed.size > 0) return answer;
     warnings.push(...answer.warnings);
@@ -152,23 +145,23 @@ async function awaitEarlierWaves(
 async function awaitWave(
   name: string,
   keys: readonly string[],
-  { point, target }: WaveContext,
-  deps: VeleroDeps,
+  wave: Wave,
   signal: AbortSignal,
 ): Promise<WaveResult> {
-  const type = await veleroType(target, 'Restore', signal);
-  const followed = { cluster: target, type, namespace: deps.settings.namespace, name };
-  deps.busy.add(name);
+  const { point, cluster, settings, busy } = wave;
+  const type = await veleroType(cluster, 'Restore', signal);
+  const followed = { cluster, type, namespace: settings.namespace, name };
+  busy.add(name);
   try {
     const options = { snapshots: minutes(5), maxWait: MAX_WAIT_PER_CALL };
-    const { stage } = await untilEnded(followed, options, deps, signal);
+    const { stage } = await untilEnded(followed, options, wave, signal);
     if (!isEnd(stage)) return { kind: 'unfinished', message: await describeWait(followed, stage, signal) };
-    const { failed, warnings } = await readRestoreOutcome(name, keys, stage, deps, signal);
-    await removeWave(name, target, deps, signal);
-    const pvcs = await dataMoverPvcs(keys, point, target, signal);
+    const { failed, warnings } = await readRestoreOutcome(name, keys, stage, wave, signal);
+    await removeWave(name, wave, signal);
+    const pvcs = await dataMoverPvcs(keys, point, cluster, signal);
     return { kind: 'ended', failed: new Map([...failed, ...unpopulatedPvcs(pvcs)]), warnings };
   } finally {
-    deps.busy.delete(name);
+    busy.delete(name);
   }
 }
 
@@ -207,17 +200,12 @@ function restoreRequest(
 }
 
 /** Returns the sorted keys of the objects to create. Antipode updates existing ones itself. @throws KubeError */
-async function absentOf(
-  keys: readonly string[],
-  point: OpenPoint,
-  target: Cluster,
-  signal: AbortSignal,
-): Promise<readonly string[]> {
+async function absentOf(keys: readonly string[], { point, cluster }: Wave, signal: AbortSignal) {
   const nativePvcs = pvcsWithoutDataMover(point.manifest);
   const veleroKeys = keys.filter((key) => !nativePvcs.has(key));
   const absent = await inParallel(veleroKeys, MAX_PARALLEL_REQUESTS, async (key) => {
     const object = point.object(key);
-    return object !== undefined && (await isAbsent(object, target, signal)) ? [key] : [];
+    return object !== undefined && (await isAbsent(object, cluster, signal)) ? [key] : [];
   });
   return absent.flat().toSorted();
 }

@@ -150,7 +150,7 @@ async function setPolicyDelete(
   { content }: SnapshotFamily,
   name: string,
   signal: AbortSignal,
-): Promise<boolean> {
+) {
   const patch = patchNamed(source, content, { name }, { spec: { deletionPolicy: 'Delete' } }, signal);
   return (await unlessCode(patch, 'NotFound', undefined)) !== undefined;
 }

@@ -59,81 +59,76 @@ export interface PvcPreparerDeps extends ProvideContext {
   readonly scenario: { readonly namespace: string; readonly name: string };
 }
 
+/** One PVC of the recovery point. */
+interface PvcRestore extends PvcPreparerDeps {
+  readonly key: string;
+  readonly volume: PointVolume | undefined;
+}
+
 export function createPvcPreparer(deps: PvcPreparerDeps): PvcPreparer {
   const volumes = new Map((deps.point.manifest.volumes ?? []).map((volume) => [volume.claim, volume]));
+  const pvcOf = (key: string): PvcRestore => ({ ...deps, key, volume: volumes.get(key) });
   return {
     hasSurvivor: async (key, claim, signal) =>
-      (await predictNew(deps, volumes.get(key), claim, signal)).placement.kind === 'survived',
+      (await predictNew(pvcOf(key), claim, signal)).placement.kind === 'survived',
     placed: async (key, object, existing, signal) => {
       if (kindOf(object) === DATA_VOLUME) {
-        const volume = volumes.get(siblingKey(object, 'PersistentVolumeClaim'));
-        const hasData = await hasDiskData(deps, volume, object, existing, signal);
+        const disk = pvcOf(siblingKey(object, 'PersistentVolumeClaim'));
+        const hasData = await hasDiskData(disk, object, existing, signal);
         return { object: hasData ? asPrePopulated(object) : withoutInitAnnotations(object).claim };
       }
       if (kindOf(object) !== 'PersistentVolumeClaim') return undefined;
-      const volume = volumes.get(key);
-      const method = methodOf(volume);
-      if (existing === undefined) return prepareNew(deps, key, volume, object, signal);
-      if (volume && method && !(await survivorOf(existing, deps.point.manifest, deps.target, signal)))
-        return method.provide(volume, withData(deps, key, object), existing, deps, signal);
-      const claim = hasAnnotation(existing, POPULATED_FOR) ? withData(deps, key, object) : object;
-      return prepareExisting(deps, volume, claim, existing, signal);
+      const pvc = pvcOf(key);
+      if (existing === undefined) return prepareNew(pvc, object, signal);
+      const method = methodOf(pvc.volume);
+      if (pvc.volume && method && !(await survivorOf(existing, deps.point.manifest, deps.target, signal)))
+        return method.provide(pvc.volume, withData(pvc, object), existing, deps, signal);
+      const claim = hasAnnotation(existing, POPULATED_FOR) ? withData(pvc, object) : object;
+      return prepareExisting(pvc, claim, existing, signal);
     },
   };
 }
 
 /** Marks a PVC that has its data, if it is the disk of a DataVolume. */
-function withData({ point }: PvcPreparerDeps, key: string, claim: KubeObject): KubeObject {
+function withData({ point, key }: PvcRestore, claim: KubeObject): KubeObject {
   const isDisk = isDataVolumePvc(point.object(key) ?? claim, (owner) => point.object(owner));
   return isDisk ? asPopulated(claim) : claim;
 }
 
 /** Whether the PVC of a DataVolume has or will get a volume with data. @throws KubeError */
 async function hasDiskData(
-  deps: PvcPreparerDeps,
-  volume: PointVolume | undefined,
+  pvc: PvcRestore,
   dataVolume: KubeObject,
   existing: KubeObject | undefined,
   signal: AbortSignal,
 ): Promise<boolean> {
-  if (methodOf(volume) !== undefined) return true;
-  const live = await deps.target.get(PVCS, dataVolume.metadata, signal);
+  if (methodOf(pvc.volume) !== undefined) return true;
+  const live = await pvc.target.get(PVCS, dataVolume.metadata, signal);
   if (live !== undefined) return hasAnnotation(live, POPULATED_FOR) || hasAnnotation(existing, PRE_POPULATED);
-  const captured = deps.point.object(siblingKey(dataVolume, 'PersistentVolumeClaim'));
+  const captured = pvc.point.object(pvc.key);
   if (captured === undefined) return false;
-  const { placement } = await predictNew(deps, volume, normalize(captured), signal);
+  const { placement } = await predictNew(pvc, normalize(captured), signal);
   // This includes a PVC that is blocked by an unrelated volume, which an import would overwrite.
   return placement.kind !== 'new';
 }
 
-const predictNew = (
-  { point, target, lists, request }: PvcPreparerDeps,
-  volume: PointVolume | undefined,
-  claim: KubeObject,
-  signal: AbortSignal,
-): Promise<PredictedBinding> =>
-  predictVolumeBinding(
-    { claim, volume, request, capturedHere: ifCapturedIn(target.name, point.manifest) },
-    lists,
-    signal,
-  );
+function predictNew(pvc: PvcRestore, claim: KubeObject, signal: AbortSignal): Promise<PredictedBinding> {
+  const { point, target, lists, request, volume } = pvc;
+  const capturedHere = ifCapturedIn(target.name, point.manifest);
+  return predictVolumeBinding({ claim, volume, request, capturedHere }, lists, signal);
+}
 
-async function prepareNew(
-  deps: PvcPreparerDeps,
-  key: string,
-  volume: PointVolume | undefined,
-  claim: KubeObject,
-  signal: AbortSignal,
-): Promise<PreparedPvc> {
-  const [{ manifest }, { target }] = [deps.point, deps];
+async function prepareNew(pvc: PvcRestore, claim: KubeObject, signal: AbortSignal): Promise<PreparedPvc> {
+  const { volume, target } = pvc;
+  const { manifest } = pvc.point;
   const method = methodOf(volume);
   const fromCopy =
-    volume && method && (() => method.provide(volume, withData(deps, key, claim), undefined, deps, signal));
+    volume && method && (() => method.provide(volume, withData(pvc, claim), undefined, pvc, signal));
   if (target.name !== manifest.sourceRegion)
-    return fromCopy?.() ?? asPlaced(deps, key, volume, claim, await predictNew(deps, volume, claim, signal));
-  const binding = await predictNew(deps, volume, claim, signal);
+    return fromCopy?.() ?? asPlaced(pvc, claim, await predictNew(pvc, claim, signal));
+  const binding = await predictNew(pvc, claim, signal);
   const { placement, volumes } = binding;
-  if (placement.kind === 'survived') return asPlaced(deps, key, volume, claim, binding);
+  if (placement.kind === 'survived') return asPlaced(pvc, claim, binding);
   const unused = describeUnused(claim, volumes, manifest);
   // A PVC that was created without its copied data could never get it.
   if (fromCopy !== undefined && placement.kind === 'waits') {
@@ -142,22 +137,16 @@ async function prepareNew(
     const message = [`${cause}: ${remedy}`, ...unused].join('; ');
     return { object: claim, provide: async () => ({ kind: 'failed', message }) };
   }
-  const prepared = (await fromCopy?.()) ?? asPlaced(deps, key, volume, claim, binding);
+  const prepared = (await fromCopy?.()) ?? asPlaced(pvc, claim, binding);
   return unused.length === 0
     ? prepared
     : { ...prepared, note: [prepared.note ?? [], unused].flat().join('; ') };
 }
 
 /** Prepares a PVC that gets no copied data. */
-function asPlaced(
-  deps: PvcPreparerDeps,
-  key: string,
-  volume: PointVolume | undefined,
-  claim: KubeObject,
-  { placement, volumes }: PredictedBinding,
-): PreparedPvc {
-  const { point, target } = deps;
-  const filled = withData(deps, key, claim);
+function asPlaced(pvc: PvcRestore, claim: KubeObject, { placement, volumes }: PredictedBinding): PreparedPvc {
+  const { point, target, key, volume } = pvc;
+  const filled = withData(pvc, claim);
   switch (placement.kind) {
     case 'survived':
       return {
@@ -168,7 +157,7 @@ function asPlaced(
     case 'own':
       return { object: boundTo(filled, placement.volume) };
     case 'restored':
-      return withRecreatedVolume(deps, volume, filled, volumes);
+      return withRecreatedVolume(pvc, filled, volumes);
     case 'waits': {
       const name = volume?.volume?.name ?? textAt(point.object(key), 'spec', 'volumeName');
       return { object: waitingFor(withoutSource(filled), name) };
@@ -183,21 +172,20 @@ function asPlaced(
 
 /** Updates an existing PVC. If it is still Pending, the user may since have declared its storage as shared. */
 async function prepareExisting(
-  deps: PvcPreparerDeps,
-  volume: PointVolume | undefined,
+  pvc: PvcRestore,
   claim: KubeObject,
   existing: KubeObject,
   signal: AbortSignal,
 ): Promise<PreparedPvc> {
-  const empty = asEmptyPvc(claim, deps.point.manifest, existing);
+  const empty = asEmptyPvc(claim, pvc.point.manifest, existing);
   const object = asBound(empty.object, existing);
   const notes = [empty.note, keptClassNote(claim, existing)].filter((note) => note !== undefined);
   const prepared = { object, ...(notes.length > 0 && { note: notes.join('; ') }) };
   if (textAt(existing, 'status', 'phase') === 'Bound') return prepared;
-  const binding = { claim: existing, volume, request: deps.request };
-  const { placement, volumes } = await predictVolumeBinding(binding, deps.lists, signal);
+  const binding = { claim: existing, volume: pvc.volume, request: pvc.request };
+  const { placement, volumes } = await predictVolumeBinding(binding, pvc.lists, signal);
   if (placement.kind !== 'restored') return prepared;
-  return { ...withRecreatedVolume(deps, volume, existing, volumes), ...prepared };
+  return { ...withRecreatedVolume(pvc, existing, volumes), ...prepared };
 }
 
 /** Returns a note if the existing PVC keeps its StorageClass although the recovery point has a different one. */
@@ -210,8 +198,7 @@ function keptClassNote(claim: KubeObject, existing: KubeObject): string | undefi
 }
 
 function withRecreatedVolume(
-  { point, scenario, target }: PvcPreparerDeps,
-  volume: PointVolume | undefined,
+  { point, scenario, target, volume }: PvcRestore,
   claim: KubeObject,
   existingVolumes: readonly KubeObject[],
 ): PreparedPvc {

@@ -36,7 +36,7 @@ export async function readSnapshotChain(
         storageClassNamed(className(pvc), target, signal),
         warningsAbout(pvc, target, signal),
       ]);
-  return snapshotChain(pvc, snapshot, content, storageClass, warnings);
+  return { pvc, snapshot, content, ...provisioningOf(storageClass, warnings) };
 }
 
 /**
@@ -62,19 +62,14 @@ export async function readUnboundChain(
   ]);
   const snapshot = snapshots.get(keyText({ namespace, name: expected.snapshot }));
   const warnings = eventsFor(pvc, [...events.values()]);
-  return snapshotChain(pvc, snapshot, imported.get(expected.content), classes.get(className(pvc)), warnings);
+  const content = imported.get(expected.content);
+  return { pvc, snapshot, content, ...provisioningOf(classes.get(className(pvc)), warnings) };
 }
 
-function snapshotChain(
-  pvc: KubeObject,
-  snapshot: KubeObject | undefined,
-  content: KubeObject | undefined,
-  storageClass: KubeObject | undefined,
-  warnings: readonly KubeObject[],
-): SnapshotChain {
-  const lastWarning = textAt(warnings.at(-1), 'message')?.slice(0, MAX_EVENT_MESSAGE_LENGTH);
-  return { pvc, snapshot, content, waitsForConsumer: waitsForConsumer(storageClass), lastWarning };
-}
+const provisioningOf = (storageClass: KubeObject | undefined, warnings: readonly KubeObject[]) => ({
+  waitsForConsumer: waitsForConsumer(storageClass),
+  lastWarning: textAt(warnings.at(-1), 'message')?.slice(0, MAX_EVENT_MESSAGE_LENGTH),
+});
 
 const className = (pvc: KubeObject): string => storageClassOf(pvc)?.name ?? '';
 

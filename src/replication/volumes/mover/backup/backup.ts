@@ -126,10 +126,10 @@ export function backUp(
         : {};
     const copy = async (wanted?: BackupOperation['integrity']) => {
       const integrity = wanted === 'Check' && survey.state !== undefined ? undefined : wanted;
-      const attempt = { ...request, ...survey, integrity, startedAt, plan };
+      const attempt = { ...request, ...survey, integrity, startedAt, plan, placement, access, context };
       return (
-        (await runIfWaiting(attempt, placement, access, context, signal)) ??
-        withCleanup(access, selector, signal, () => run(attempt, placement, access, context, signal))
+        (await runIfWaiting(attempt, signal)) ??
+        withCleanup(access, selector, signal, () => run(attempt, signal))
       );
     };
     // The first part of an online backup has just checked the repository.
@@ -214,14 +214,14 @@ export function backUp(
 interface Attempt extends BackupRequest, Pick<BackupOperation, 'integrity'>, Survey {
   readonly startedAt: Instant;
   readonly plan: BlockPlan | undefined;
+  readonly placement: Placement;
+  readonly access: MoverAccess;
+  readonly context: BackupContext;
 }
 
-async function commonFields(
-  { integrity, repository, locks }: Attempt,
-  { mover, region }: MoverAccess,
-  { creator, point, regions, spec }: BackupContext,
-  signal: AbortSignal,
-) {
+async function commonFields({ integrity, repository, locks, access, context }: Attempt, signal: AbortSignal) {
+  const { mover, region } = access;
+  const { creator, point, regions, spec } = context;
   const holders =
     regions.recovery === undefined
       ? { reachable: [region], lost: spec.recovery.region }
@@ -234,43 +234,32 @@ async function commonFields(
   };
 }
 
-const reportingOf = ({ claim }: Attempt, { region }: MoverAccess, { creator }: BackupContext): Reporting => ({
-  scenario: creator.owner,
-  transfer: { claim: objectKey(claim), operation: 'Backup', region: region.name },
+const reportingOf = ({ claim, access, context }: Attempt): Reporting => ({
+  scenario: context.creator.owner,
+  transfer: { claim: objectKey(claim), operation: 'Backup', region: access.region.name },
 });
 
 /** @returns undefined unless a waiting mover has made the attempt */
-async function runIfWaiting(
-  request: Attempt,
-  { guard }: Placement,
-  access: MoverAccess,
-  context: BackupContext,
-  signal: AbortSignal,
-): Promise<MoverResult | undefined> {
-  const { volume, repository, bytesPerSecond, clone, plan, integrity } = request;
+async function runIfWaiting(request: Attempt, signal: AbortSignal): Promise<MoverResult | undefined> {
+  const { volume, repository, bytesPerSecond, clone, plan, integrity, placement, access, context } = request;
   const reader = readerFor(request, { ...access, creator: context.creator });
   // A repair needs an empty cache, and a host name by which its locks are recognised.
   if (reader === undefined || clone !== undefined || plan !== undefined || integrity === 'Repair')
     return undefined;
   const operation = {
-    ...(await commonFields(request, access, context, signal)),
+    ...(await commonFields(request, signal)),
     ...fileOperation({ ...request, readAhead: reader.ahead.get(repository)?.parent }, request.startedAt),
   };
   const task = taskOf(access, { repository, operation, timeout: context.timeout, bytesPerSecond });
-  const reporting = reportingOf(request, access, context);
-  return runInReader(reader, { volume, task, guard, reporting }, access, signal);
+  const reporting = reportingOf(request);
+  return runInReader(reader, { volume, task, guard: placement.guard, reporting }, access, signal);
 }
 
-async function run(
-  request: Attempt,
-  { guard, ...placement }: Placement,
-  access: MoverAccess,
-  context: BackupContext,
-  signal: AbortSignal,
-): Promise<MoverResult | string> {
+async function run(request: Attempt, signal: AbortSignal): Promise<MoverResult | string> {
+  const { volume, repository, clone, bytesPerSecond, plan, startedAt, access } = request;
   const { mover, region } = access;
-  const { creator, point, timeout, spec } = context;
-  const { volume, repository, clone, bytesPerSecond, plan, startedAt } = request;
+  const { creator, point, timeout, spec } = request.context;
+  const { guard, ...placement } = request.placement;
   const name = (clone === undefined ? uniqueName : cloneName)(mover, moverId(creator, repository));
   const marks = moverMarks(creator, 'backup', point, repository);
   if (clone === undefined) await createAlias(volume, { region, name, marks }, mover.clock, signal);
@@ -281,7 +270,7 @@ async function run(
     if (occupied !== undefined) return `${occupied.cause}: ${occupied.remedy}`;
   }
   const operation: MoverTask['operation'] = {
-    ...(await commonFields(request, access, context, signal)),
+    ...(await commonFields(request, signal)),
     ...(plan === undefined
       ? fileOperation(request, startedAt)
       : blockOperation(plan, name, startedAt, trackingPeriodOf(spec.replication.volumes))),
@@ -300,7 +289,7 @@ async function run(
     ...host,
   };
   const watching = {
-    reporting: reportingOf(request, access, context),
+    reporting: reportingOf(request),
     filling: clone && {
       limit: firstSnapshotTimeoutOf(spec.replication.volumes),
       isInProgress: (checkSignal: AbortSignal) => isCloning(clone, { region, name }, checkSignal),

@@ -296,12 +296,8 @@ function demandOf({ claim, volume, users, clone, parent }: BackupRequest, isUrge
 const lastNodeOf = ({ metadata }: KubeObject, { previous = [] }: CopyContext): string | undefined =>
   previous.flatMap(({ restic }) => restic?.readOn ?? []).find(({ volume }) => volume === metadata.uid)?.node;
 
-function earlierCopy(
-  repository: string,
-  { firstPass }: Pass,
-  { previous = [] }: CopyContext,
-): EarlierCopy | undefined {
-  const candidates = [...(firstPass?.values() ?? []), ...previous].filter(
+function earlierCopy(repository: string, { firstPass }: Pass, context: CopyContext): EarlierCopy | undefined {
+  const candidates = [...(firstPass?.values() ?? []), ...(context.previous ?? [])].filter(
     (volume) => typeof volume !== 'string',
   );
   const last = candidates.find((volume) => volume.restic?.repository === repository);

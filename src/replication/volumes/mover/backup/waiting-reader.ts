@@ -116,7 +116,7 @@ export async function keepReaders(
   );
   for (const [first, ...others] of podGroups(volumes.filter((one) => one !== undefined)))
     if (first !== undefined && waiting.hasRoom(place, occasion, access.settings.maxPods))
-      waiting.add(place, newReader(first, others, access, place.creator));
+      waiting.add(place, newReader(first, others, { ...access, creator: place.creator }));
   await orAborted(Promise.all(readersOf(place).map(({ pod }) => pod.started)), signal);
   for (const reader of readersOf(place)) {
     const [first] = reader.volumes;
@@ -147,13 +147,8 @@ async function asReadVolume(
   return { claim, volume, user, wait, mayShare };
 }
 
-function newReader(
-  first: ReadVolume,
-  others: readonly ReadVolume[],
-  access: MoverAccess,
-  creator: PointOwner,
-): Reader {
-  const { mover, region, settings } = access;
+function newReader(first: ReadVolume, others: readonly ReadVolume[], access: MoverAccess & Place): Reader {
+  const { mover, region, settings, creator } = access;
   const { namespace = '' } = first.claim.metadata;
   const volumes = [first, ...others];
   const id = uniqueName(mover, `reader-${namespace}`);

@@ -162,10 +162,10 @@ async function perform(
     }
     case 'AwaitStart':
       if (await stopAwaiting(action, staging, signal)) return undefined;
-      return describeStart(action, action.age, staging, signal);
+      return describeStart(action, staging, signal);
     case 'AwaitResult':
       if (await awaitAnswer(action, staging, signal)) return undefined;
-      return describeRun(action, action.age, staging, signal);
+      return describeRun(action, staging, signal);
     case 'GiveUpStart':
       if (await stopAwaiting(action, staging, signal)) return undefined;
       return recordResult(await notStarted(action, region, signal), action, staging, signal);

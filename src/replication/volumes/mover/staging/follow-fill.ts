@@ -1,7 +1,7 @@
 /** Reports on the Pod of a staging volume, and collects its result. */
 import { type KubeObject, objectKey } from '../../../../api/object.ts';
 import { describeProgress } from '../../../../domain/base/progress.ts';
-import { instant, type Millis, millis } from '../../../../domain/base/time.ts';
+import { instant, millis } from '../../../../domain/base/time.ts';
 import { mayLackBlocks, showsOmission } from '../../../../domain/data/mover/block-copy.ts';
 import {
   afterFill,
@@ -35,6 +35,7 @@ import { seedName } from './start-fill.ts';
 import { keepAfter } from './waiting-filler.ts';
 
 type Running = Pick<BusyState, 'pod' | 'staged'>;
+type AwaitedPod = Running & Pick<BusyState, 'age'>;
 
 /** A pre-filled volume may be the last copy of the data, so a comparison that cannot run must not lock it away. */
 export const withWayOut = (problem: string, { metadata }: KubeObject, staging: Staging): string =>
@@ -44,8 +45,7 @@ export const withWayOut = (problem: string, { metadata }: KubeObject, staging: S
 
 /** @throws KubeError */
 export async function describeStart(
-  { pod, staged }: Running,
-  age: Millis,
+  { pod, staged, age }: AwaitedPod,
   staging: Staging,
   signal: AbortSignal,
 ): Promise<StagingProgress> {
@@ -56,8 +56,7 @@ export async function describeStart(
 }
 
 export async function describeRun(
-  { pod }: Running,
-  age: Millis,
+  { pod, age }: AwaitedPod,
   staging: Staging,
   signal: AbortSignal,
 ): Promise<StagingProgress> {
@@ -169,17 +168,13 @@ async function recordSuccess(
     ...(lacksOwners === true && { [LACKS_OWNERS_ANNOTATION]: 'true' }),
   };
   const { blocks } = restic;
+  const withOmission = ({ omissions = [] }: RepositoryHealth) =>
+    mayLackBlocks(blocks?.trackedAt, omissions)
+      ? {}
+      : { omissions: [...omissions, { from: blocks?.verifiedSince ?? 0, until: mover.clock.now() }] };
   // This marks the points, and makes the next copy compare all blocks. A failover must not wait for the store.
   if (purpose === 'Refresh' && snapshot === restic.snapshot && showsOmission(result, blocks))
-    await updateHealth(
-      mover,
-      restic.repository,
-      ({ omissions = [] }) =>
-        mayLackBlocks(blocks?.trackedAt, omissions)
-          ? {}
-          : { omissions: [...omissions, { from: blocks?.verifiedSince ?? 0, until: mover.clock.now() }] },
-      signal,
-    );
+    await updateHealth(mover, restic.repository, withOmission, signal);
   await patchOne(region, staged, { metadata: { annotations } }, signal);
   mover.log.info(
     { cluster: region.name, claim: objectKey(claim), snapshot, bytesWritten, lacksOwners, reread },

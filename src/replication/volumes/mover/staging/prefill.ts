@@ -151,6 +151,9 @@ async function withRelatedLoss(staging: Staging, guard: Guard, signal: AbortSign
   return isLost ? { ...staging, lastGood, isOnlyCopy: true } : staging;
 }
 
+const explainDamage = (damage: string, { region }: Staging): string =>
+  explainFailure(failure('RepositoryDamaged', damage), region.name);
+
 /** @returns what has been read from it, or the cause and the fix if it does not hold the snapshot or cannot be mounted */
 async function refresh(
   staging: Staging,
@@ -161,7 +164,7 @@ async function refresh(
   const { mover, region } = staging;
   // The volume may be the last intact copy, so it is left alone until the repair.
   const { damage } = await readHealth(mover.store, staging.restic.repository, signal, 'followUp');
-  if (damage !== undefined) return explainFailure(failure('RepositoryDamaged', damage), region.name);
+  if (damage !== undefined) return explainDamage(damage, staging);
   const staged = (await stagedClaims(region, stagingSelector(staging), signal)).at(-1);
   const volume = staged && (await volumeOfClaim(staged, region, signal));
   const demand = {
@@ -261,15 +264,10 @@ async function compareOne(
   isDryRun: boolean,
   signal: AbortSignal,
 ): Promise<Outcome | undefined> {
-  const { mover, region, restic } = wanted;
   // The final copy would repair it while the application is down.
-  const { damage } = await readHealth(mover.store, restic.repository, signal);
+  const { damage } = await readHealth(wanted.mover.store, wanted.restic.repository, signal);
   if (damage !== undefined)
-    return {
-      kind: 'failed',
-      message: explainFailure(failure('RepositoryDamaged', damage), region.name),
-      isDamaged: true,
-    };
+    return { kind: 'failed', message: explainDamage(damage, wanted), isDamaged: true };
   if (isDryRun) return undefined;
   const staging = await withChosenVolume(wanted, false, signal);
   return withStagingLock(staging, signal, () => advance(staging, signal));
