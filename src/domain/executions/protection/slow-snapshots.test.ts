@@ -138,7 +138,7 @@ describe('chooseReading', () => {
   it('waits longer after each failure, and forgets failures once direct reads have worked for a while', () => {
     const delays: number[] = [];
     let [last, now] = [choose({}), NOW];
-    for (const pause of [0, 0, 0, 0, 0, minutes(30)]) {
+    for (const pause of [0, 0, 0, 0, 0, 0, minutes(30)]) {
       now += pause;
       last = choose({ last, failure: 'refused', now: instant(now) });
       expect(last.isAvoided).toBeUndefined();
@@ -147,7 +147,7 @@ describe('chooseReading', () => {
       delays.push((now - failedAt) / minutes(1));
     }
 
-    expect(delays).toEqual([0, 15, 60, 360, 360, 0]);
+    expect(delays).toEqual([0, 5, 15, 60, 360, 360, 0]);
   });
 
   it('counts an obstacle as one failure, however long it lasts', () => {

@@ -60,7 +60,7 @@ const AFTER_COPIES = seconds(5);
 /** With a shorter wait, the snapshots are not what makes a capture slow. */
 const SLOW_WAIT = seconds(10);
 const MAX_PAUSE = seconds(1);
-const RETRY_AFTER = [0, minutes(15), minutes(60), minutes(6 * 60)];
+const RETRY_AFTER = [0, minutes(5), minutes(15), minutes(60), minutes(6 * 60)];
 /** Direct reads that have worked for this long had no lasting problem, and an occasional rollout must not add up. */
 const FORGET_FAILURES_AFTER = minutes(30);
 
