@@ -20,6 +20,20 @@ export function folderMark(): Buffer {
 export const mayBeArchive = (head: Buffer): boolean =>
   head.toString('latin1', 257, 262) === 'ustar' || head.equals(Buffer.alloc(2 * BLOCK));
 
+/** tar stops at the two empty blocks that end an archive. Of two entries with one name, it extracts the later. */
+export async function* joinArchives(
+  first: AsyncIterable<Uint8Array>,
+  second: AsyncIterable<Uint8Array>,
+): AsyncIterable<Uint8Array> {
+  let held = Buffer.alloc(0);
+  for await (const chunk of first) {
+    const bytes = Buffer.concat([held, chunk]);
+    held = bytes.subarray(-2 * BLOCK);
+    yield bytes.subarray(0, -2 * BLOCK);
+  }
+  yield* second;
+}
+
 export interface Peeked {
   /** As long as the mark, unless the data is shorter. */
   readonly head: Buffer;

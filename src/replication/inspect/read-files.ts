@@ -6,12 +6,13 @@ import { posix } from 'node:path';
 import { z } from 'zod';
 import { parseJson } from '../../api/fields.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
+import { isWithin } from '../../domain/base/paths.ts';
 import { type FileEntry, fileEntry } from '../../domain/data/mover/file-list.ts';
 import type { Connection } from '../../domain/data/mover/task.ts';
 import type { ResticCopy } from '../../domain/objects/point-format/point.ts';
 import { InspectError, NoSuchPathError } from './error.ts';
 import { listedName, nameMatcher, unquotedName } from './file-names.ts';
-import { folderMark, mayBeArchive, type Peeked, peek } from './folder-archive.ts';
+import { folderMark, joinArchives, mayBeArchive, type Peeked, peek } from './folder-archive.ts';
 
 // Parses folders as restic stores them, and resolves paths through them. Unlike the output of `restic ls`, they have
 // exact names and link targets.
@@ -28,6 +29,8 @@ type TreeNode = z.infer<typeof treeNode>;
 
 /** In `{"nodes":[{`. */
 const NODE_DEPTH = 3;
+/** More than the entries that an overlay has in a folder above its paths. */
+const MAX_OVERLAID = 1000;
 /** An extended attribute has at most 64 KiB. */
 const MAX_NODE_LENGTH = 2 ** 20;
 
@@ -36,10 +39,12 @@ const unknownEntry = (): InspectError =>
 
 /**
  * A folder is one JSON value of any size, so only one entry is held at a time, without its list of blobs.
+ * An overlay's short part of the folder may come first, and then replaces the entries with its names.
  * @throws InspectError
  */
 export async function* parseTree(json: AsyncIterable<Uint8Array>): AsyncIterable<TreeNode> {
   const decoder = new TextDecoder();
+  const first = new Set<string>();
   let [depth, node, unfinished] = [0, '', ''];
   for await (const chunk of json) {
     if (node.length + unfinished.length > MAX_NODE_LENGTH) throw unknownEntry();
@@ -58,7 +63,8 @@ export async function* parseTree(json: AsyncIterable<Uint8Array>): AsyncIterable
       const { data } = treeNode.safeParse(parseJson(node));
       if (data === undefined) throw unknownEntry();
       node = '';
-      yield data;
+      if (!first.has(data.name.toString('latin1'))) yield data;
+      if (first.size < MAX_OVERLAID) first.add(data.name.toString('latin1'));
     }
   }
 }
@@ -126,8 +132,8 @@ export interface SnapshotRequest {
   readonly command: 'tree' | 'dump';
   readonly connection: Connection;
   readonly snapshot: string;
-  /** Its paths are read from it: `snapshot` lacks them, or has a copy that may be inconsistent. */
-  readonly overlay?: ResticCopy['overlay'];
+  /** It is read instead, unless it is lost and `snapshot` has a replacement. */
+  readonly overlay?: string | undefined;
   /** Absolute, from the top of the volume. */
   readonly path: Buffer;
 }
@@ -135,16 +141,24 @@ export interface SnapshotRequest {
 /** Yields the output of `restic cat tree` or `restic dump`. @throws NoSuchPathError, InspectError */
 export type ReadSnapshot = (request: SnapshotRequest, signal: AbortSignal) => AsyncIterable<Uint8Array>;
 
-export interface FileSource extends Pick<SnapshotRequest, 'connection' | 'snapshot' | 'overlay'> {
+export interface FileSource extends Pick<SnapshotRequest, 'connection' | 'snapshot'> {
+  /** Its paths are read from it: `snapshot` lacks them, or has a copy that may be inconsistent. */
+  readonly overlay?: ResticCopy['overlay'];
   readonly readSnapshot: ReadSnapshot;
 }
 
 type Read = (command: SnapshotRequest['command'], path: Buffer) => AsyncIterable<Uint8Array>;
 
-const readerOf =
-  ({ readSnapshot, ...source }: FileSource, signal: AbortSignal): Read =>
-  (command, path) =>
-    readSnapshot({ ...source, command, path }, signal);
+/** A folder above the overlay's paths is read from both snapshots. */
+const readerOf = ({ readSnapshot, overlay, ...source }: FileSource, signal: AbortSignal): Read =>
+  async function* (command, path) {
+    const read = (id?: string) => readSnapshot({ ...source, overlay: id, command, path }, signal);
+    const [name, paths] = [path.toString('utf8', 1), overlay?.paths ?? []];
+    const isAbove = paths.some((one) => name === '' || one.startsWith(`${name}/`));
+    if (isAbove && command === 'dump') return yield* joinArchives(read(), read(overlay?.snapshot));
+    if (isAbove) yield* read(overlay?.snapshot);
+    yield* read(isWithin(name, paths) ? overlay?.snapshot : undefined);
+  };
 
 const cleaned = (path: string): string => posix.resolve('/', path);
 

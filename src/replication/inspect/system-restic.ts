@@ -8,7 +8,6 @@ import { tmpdir, totalmem } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { parseJson } from '../../api/fields.ts';
-import { isWithin } from '../../domain/base/paths.ts';
 import { ifAccessible } from '../../mover-pod/files.ts';
 import { intactReplacement, REPLACES_TAG } from '../../mover-pod/replacement.ts';
 import { environmentOf, flagsOf } from '../../mover-pod/restic.ts';
@@ -27,7 +26,7 @@ export const resticReader = (environment: NodeJS.ProcessEnv): ReadSnapshot =>
         ? run(['cat', 'tree'], Buffer.concat([Buffer.from(`${id}:`), path]))
         : run(['dump', id], path);
     try {
-      yield* read(overlay && isWithin(path.toString('utf8', 1), overlay.paths) ? overlay.snapshot : snapshot);
+      yield* read(overlay ?? snapshot);
     } catch (error) {
       if (!(error instanceof NoSuchSnapshotError)) throw error;
       const tagged = await text(
