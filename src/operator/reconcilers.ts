@@ -106,7 +106,7 @@ export function createReconcilers(
     return autoscaling.optional().safeParse(at(region, 'spec', 'autoscaling')).data;
   };
   const waiting = createWaitingMovers(clock, leadership.signal);
-  const kept = { process: leadership.signal, byMember: new Map() };
+  const kept = { process: leadership.signal, byScenario: new Map() };
   const [slots, format] = [createSlots(), outside];
   const moverServices = { autoscalingOf, secrets, random, slots, transfers, waiting, kept, format };
   const access = createScenarioAccess({

@@ -3,8 +3,10 @@
 import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
 import { isBucket } from '../domain/objects/point-format/store-url.ts';
 import type { ScenarioClusters } from '../system/kube/cluster.ts';
+import { type Key, keyText } from '../system/kube/controller/reconciler.ts';
 import { type Stores, storeSpecKey } from '../system/store/stores.ts';
 import { listedKindMatcher } from './capture/collect.ts';
+import { releaseLogs } from './databases/online-backup.ts';
 import { type NativeEngineDeps, nativeServices } from './native.ts';
 import type { ScenarioIdentity } from './scenario.ts';
 import type { Points, Services } from './services.ts';
@@ -24,6 +26,8 @@ export interface Engines {
   readonly of: (spec: DRScenarioSpec) => Services;
   /** Calls {@link Points.forget} for every store, because a deleted scenario's store is no longer known. */
   readonly forget: Points['forget'];
+  /** Lets a scenario's databases drop the logs that they keep for its next capture. */
+  readonly releaseLogs: (scenario: Key) => void;
   /** Announces the first capture of a scenario that an earlier process has captured from that region. */
   readonly expect: (scenario: ScenarioIdentity, spec: DRScenarioSpec, region: string) => void;
 }
@@ -60,6 +64,11 @@ export function createEngines(deps: EnginesDeps): Engines {
         expectView(deps, { ...scenario, spec, source: access.cluster }, (kinds) =>
           listedKindMatcher(spec, kinds),
         );
+    },
+    releaseLogs: (scenario) => {
+      const byScenario = deps.moverServices.kept?.byScenario;
+      releaseLogs(byScenario?.get(keyText(scenario)));
+      byScenario?.delete(keyText(scenario));
     },
     forget: (scenario) => {
       for (const { points } of known.values()) points.forget(scenario);

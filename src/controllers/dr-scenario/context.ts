@@ -40,5 +40,6 @@ export function resetReplication(key: Key, { jobs, histories, engines }: Context
   const { fencing: _fencing, fenceGuard: _guard, moveRecords: _records, features, ...replicationJobs } = jobs;
   for (const job of Object.values(replicationJobs)) job.cancel(key);
   for (const { job } of features) job.cancel(key);
+  engines.releaseLogs(key);
   engines.forget({ ...key, namespace: key.namespace ?? '' });
 }

@@ -307,6 +307,7 @@ function running(rehearse: (signal: AbortSignal) => DryRunProgress | Promise<Dry
     transfers: { of: () => [] },
     engines: {
       expect: () => undefined,
+      releaseLogs: ignore,
       forget: ({ namespace, name }) => void forgotten.push(`${namespace}/${name}`),
     },
   });

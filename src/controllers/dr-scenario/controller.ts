@@ -199,6 +199,7 @@ function scheduleCapture(run: Run, { jobs, engines }: DRScenarioDeps): CaptureEn
   if (effectiveSpec === undefined || capture.kind === 'held') {
     jobs.captures.cancel(key);
     jobs.garbageCollection.start(key, undefined);
+    if (capture.kind !== 'held' || capture.reason !== 'ExecutionRunning') engines.releaseLogs(key);
     // After a failover, the next capture reads from another region.
     if (capture.kind === 'held' && capture.reason === 'FailedOver') engines.forget(identityOf(inputs));
     return undefined;

@@ -9,7 +9,7 @@ import {
   type PvcCopies,
 } from '../../domain/data/databases/copy-plan.ts';
 import { commonItems, type Fingerprint, parseFingerprint } from '../../domain/data/databases/fingerprint.ts';
-import { BACKUP_LIMIT } from '../../domain/data/databases/online-backup.ts';
+import { BACKUP_LIMITS } from '../../domain/data/databases/online-backup.ts';
 import { commandFor, type Script, scriptTimeout, warningsIn } from '../../domain/data/databases/profiles.ts';
 import type { PointDatabase } from '../../domain/objects/point-format/point.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
@@ -117,7 +117,7 @@ export class MemberCapture {
     const request = {
       command,
       timeout: scriptTimeout(profile),
-      maxDuration: isOrdered ? BACKUP_LIMIT : maxHold,
+      ...(isOrdered ? BACKUP_LIMITS : { maxDuration: maxHold }),
       remedy,
     };
     const hold = await startHold(target, request, this.#deps, signal);

@@ -15,7 +15,7 @@
 import { sumOf } from '../../domain/base/quantity.ts';
 import { between, millis, minutes, type Tick } from '../../domain/base/time.ts';
 import {
-  BACKUP_LIMIT,
+  BACKUP_LIMITS,
   bytesToReplay,
   type Location,
   type LogMark,
@@ -69,10 +69,16 @@ interface Backup {
   state: 'new' | 'started' | 'failed';
 }
 
-/** The backups whose log is kept between captures. They end with this process, so nothing about them is stored. */
+/** A scenario's backups whose log is kept between captures. They end with this process, so nothing about them is stored. */
 export interface KeptBackups {
   readonly process: AbortSignal;
   readonly byMember: Map<string, Omit<Backup, 'member'> & { readonly bases: Bases }>;
+}
+
+/** Production must not keep a log that no capture will use. Nothing waits for this, because a Pod may be gone. */
+export function releaseLogs(kept: KeptBackups | undefined, isUnused = (_key: string) => true): void {
+  for (const [key, { log }] of kept?.byMember ?? [])
+    if (isUnused(key) && kept?.byMember.delete(key)) void log?.release();
 }
 
 export type OnlineDeps = CaptureDeps & { readonly kept?: KeptBackups | undefined };
@@ -95,6 +101,7 @@ export class OnlineBackups {
       .filter(({ online }) => online === 'Backup')
       .map((member) => ({ member, last: [], logged: [], added: [], state: 'new' }));
     this.#deps = deps;
+    releaseLogs(deps.kept, (key) => !this.#backups.some((backup) => this.#keyOf(backup) === key));
   }
 
   /** Whether the files of this PVC, other than a log, have been read already. */
@@ -137,9 +144,7 @@ export class OnlineBackups {
     );
     const copies = bytes === undefined ? [] : [...(await copy(new Map(parts)))];
     if (copies.length === 0 || copies.some(([, one]) => typeof one === 'string')) {
-      // Its Pod may be gone. Otherwise the next backup's script ends it, so nothing waits for this.
-      void kept.log?.release();
-      this.#deps.kept?.byMember.delete(this.#keyOf(backup));
+      releaseLogs(this.#deps.kept, (key) => key === this.#keyOf(backup));
       return void (await watch?.release());
     }
     Object.assign(backup, earlier, { watch });
@@ -225,8 +230,7 @@ export class OnlineBackups {
     const request = {
       command: commandFor('backup', { ...database, mode }) ?? [],
       timeout: millis(Math.max(scriptTimeout(database.profile), mode === 'Files' ? START_TIMEOUT : 0)),
-      maxDuration: BACKUP_LIMIT,
-      releaseTimeout: minutes(1),
+      ...BACKUP_LIMITS,
       remedy: 'use storage with snapshots',
     };
     return startHold(database.target, request, this.#deps, signal);

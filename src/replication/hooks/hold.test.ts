@@ -52,6 +52,7 @@ test('a release that gets no answer is given up, and the lock does not count', a
   const hold = await startHold(target, request, { cluster: { ...cluster, exec }, clock: systemClock }, never);
 
   expect(typeof hold === 'object' && (await hold.release()).problem).toContain('db-0');
+  expect(typeof hold === 'object' && (await hold.ended).problem).toContain('db-0');
 });
 
 test('the lock is released if the copy throws', async () => {

@@ -33,7 +33,7 @@ export interface Released {
 }
 
 export interface Hold extends Pick<Released, 'lines'> {
-  /** Resolves when the command ends, which may be before its release. Never rejects. */
+  /** Resolves when the command ends, which may be before its release, or is given up. Never rejects. */
   readonly ended: Promise<Released>;
   /** Idempotent, and never rejects. */
   release(): Promise<Released>;
@@ -109,13 +109,16 @@ export async function startHold(
         : `lost its lock before the copy was complete: ${problem ?? `it ended in Pod ${pod.name} without waiting for its standard input to close`}`;
     return { problem: early, took, lines };
   });
-  const release = async (): Promise<Released> => {
-    input.resolve();
+  const unanswered = input.promise.then(async () => {
     if (releaseTimeout === undefined) return released;
     await waitAtMost(clock, releaseTimeout, released, new AbortController().signal);
     const problem = `did not end within ${formatDuration(releaseTimeout)} of its release in Pod ${pod.name}`;
-    return Promise.race([released, Promise.resolve({ problem, took: between(since, clock.tick()), lines })]);
+    return { problem, took: between(since, clock.tick()), lines };
+  });
+  const outcome = Promise.race([released, unanswered]);
+  const release = (): Promise<Released> => {
+    input.resolve();
+    return outcome;
   };
-  let releasing: Promise<Released> | undefined;
-  return { lines, ended: released, release: () => (releasing ??= release()) };
+  return { lines, ended: outcome, release };
 }

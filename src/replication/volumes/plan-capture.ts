@@ -13,9 +13,11 @@ import { METHOD_TRAITS } from '../../domain/data/volumes/methods.ts';
 import { snapshotTimeoutOf } from '../../domain/data/volumes/snapshots.ts';
 import { chosenMethod, snapshotFor } from '../../domain/data/volumes/strategy.ts';
 import { isLiveCopyAllowed, pvcNameFromKey } from '../../domain/data/volumes/unprotected.ts';
+import { keyText } from '../../system/kube/controller/reconciler.ts';
 import type { Log } from '../../system/runtime/log.ts';
 import { DatabaseCapture } from '../databases/database-capture.ts';
 import { type Database, findDatabases } from '../databases/find-databases.ts';
+import { releaseLogs } from '../databases/online-backup.ts';
 import {
   assignmentsOf,
   type Choices,
@@ -225,7 +227,7 @@ function searchDatabases(
 async function planDatabases(
   choices: Choices,
   databases: readonly Database[],
-  request: Request & Pick<VolumeDeps, 'clock' | 'mover'>,
+  request: Request & Pick<VolumeDeps, 'clock' | 'mover' | 'creator'>,
   signal: AbortSignal,
 ): Promise<DatabaseCapture> {
   const { regions, clock, previous = [] } = request;
@@ -257,6 +259,9 @@ async function planDatabases(
       const copy = copies.get(claim);
       if (copy !== undefined) copies.set(claim, { ...copy, snapshotGroup: `${namespace}/${name}` });
     }
-  const kept = keepsLogs(request.spec) ? request.mover.kept : undefined;
+  const [all, scenario] = [request.mover.kept, keyText(request.creator.owner)];
+  const own = all?.byScenario.getOrInsert(scenario, { process: all.process, byMember: new Map() });
+  const kept = keepsLogs(request.spec) ? own : undefined;
+  if (kept === undefined) releaseLogs(own);
   return new DatabaseCapture(databases, copies, { cluster: regions.source, clock, kept }, previous);
 }

@@ -59,6 +59,7 @@ export const CHECKS = {
   'acted-unasked': 'Production comes first',
   'production-starved': 'Production comes first',
   'volume-not-free': 'Production comes first',
+  'log-stays': 'Production comes first',
   'mover-lingers': 'Production comes first',
   'split-brain': 'One region runs an application',
   'fence-outdated': 'One region runs an application',

@@ -48,6 +48,14 @@ export async function expectOnlyLogs(world: World): Promise<void> {
   world.judge('base-not-reused', world.database.bases > bases && 'a new base was copied without a cause');
 }
 
+/** Nothing copies the database any more, so it must not keep a log. */
+export async function expectNoLogs(world: World): Promise<void> {
+  const keepsLog = () =>
+    world.regions.some((region) => world.database.running(region).some(({ log }) => log));
+  await world.until(90, () => !keepsLog());
+  world.judge('log-stays', keepsLog() && 'a database keeps a log that no capture will use');
+}
+
 /** For ten minutes, every scenario is Protected, and its newest point is within the RPO. */
 export async function expectRpo(world: World): Promise<void> {
   let oldest = 0;

@@ -7,7 +7,7 @@ import { expectNoLeaks } from '../invariants/leaks.ts';
 import { monitor } from '../invariants/monitor.ts';
 import { releaseExecutions } from '../invariants/on-call.ts';
 import { expectProtection, expectUnattended, troubledApplications } from '../invariants/protection.ts';
-import { expectOnlyLogs, expectRpo } from '../invariants/slow-snapshots.ts';
+import { expectNoLogs, expectOnlyLogs, expectRpo } from '../invariants/slow-snapshots.ts';
 import { NotModelled } from '../kernel/scheduler.ts';
 import { Refusal } from '../kubernetes/objects.ts';
 import { ADD_ON, hasAddOn, installAddOn } from '../world/add-on.ts';
@@ -86,6 +86,7 @@ const DIRECTIVES: Readonly<Record<string, Directive>> = {
     );
   },
   'expect-only-logs': expectOnlyLogs,
+  'expect-no-logs': expectNoLogs,
   'expect-copied': async (world) => {
     const uncopied = () =>
       scenarios(world).find(({ metadata: { name }, status }) => {

@@ -9,7 +9,7 @@ import { builtIn } from './profiles.ts';
 import { type Candidate, mountAt } from './recognise.ts';
 
 /** A backup pauses nothing and limits its own use of the disk, so `maxHold` does not apply. */
-export const BACKUP_LIMIT = minutes(12 * 60);
+export const BACKUP_LIMITS = { maxDuration: minutes(12 * 60), releaseTimeout: minutes(1) };
 
 /** A path below the top directory of a PVC. It is empty for that directory itself. */
 export interface Location {

@@ -52,7 +52,8 @@ export interface MoverServices {
   readonly transfers: Transfers;
   /** Absent in a recovery without the operator. */
   readonly waiting?: WaitingMovers;
-  readonly kept?: KeptBackups;
+  /** By `namespace/name` of the scenario. */
+  readonly kept?: { readonly process: AbortSignal; readonly byScenario: Map<string, KeptBackups> };
   readonly format?: { readonly openRepository: OpenRepository; readonly cheapKeyFor: CheapKeyFor };
   /** From the RegionHealth. A recovery without the operator has none. */
   readonly autoscalingOf: (region: string) => Autoscaling | undefined;
