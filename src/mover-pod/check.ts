@@ -33,10 +33,11 @@ export async function checkSlice({ index, count }: Slice, restic: Restic): Promi
 /**
  * restic uploads nothing that its index lists, so one lost pack would spoil every later copy. No snapshot has this
  * host, which limits the check to the index and the list of packs.
+ * @param snapshot the index must also have all data of this one
  * @returns the damage, or why the check could not run
  */
-export async function findMissingPacks(restic: Restic): Promise<MoverFailure | undefined> {
-  const run = await confirmingDamage(() => check(restic, '--host=none'));
+export async function findMissingPacks(restic: Restic, snapshot?: string): Promise<MoverFailure | undefined> {
+  const run = await confirmingDamage(() => check(restic, snapshot ?? '--host=none'));
   // The first copy creates the repository.
   return run.code === EXIT.noRepository ? undefined : problemOf(run);
 }

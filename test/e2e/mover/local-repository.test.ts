@@ -72,6 +72,42 @@ describe('checks', () => {
     },
   );
 
+  test('a base whose index is lost does not serve another point', async () => {
+    shell('mkdir tables; echo data > tables/file');
+    const paths = ['tables'];
+    const { snapshot, unloggedDigest: digest } = await backUp({ logged: { paths } });
+    const again = { ...BACKUP, logged: { paths, base: { snapshot, digest, files: 1 } } };
+    expect(await run(again)).toMatchObject({ kind: 'BackedUp', snapshot });
+
+    shell('rm index/*', repository);
+
+    expect(await run(again)).toMatchObject({ reason: 'RepositoryDamaged' });
+  });
+
+  test('a base that was pruned is no damage', async () => {
+    shell('mkdir tables; echo data > tables/file');
+    const paths = ['tables'];
+    const { snapshot, unloggedDigest: digest } = await backUp({ logged: { paths } });
+    shell('rm snapshots/*', repository);
+
+    const result = await run({ ...BACKUP, logged: { paths, base: { snapshot, digest } } });
+
+    expect(result).toEqual({ kind: 'Differs' });
+  });
+
+  test('a base does not serve again after a mass deletion that its log has', async () => {
+    shell('mkdir tables; touch tables/{1..20}');
+    const paths = ['tables'];
+    const { snapshot, unloggedDigest: digest, sample } = await backUp({ logged: { paths } });
+    const again = { ...BACKUP, logged: { paths, base: { snapshot, digest, files: sample?.files } } };
+    shell('rm tables/1');
+    expect(await run(again)).toMatchObject({ kind: 'BackedUp', snapshot });
+
+    shell('rm tables/1?');
+
+    expect(await run(again)).toEqual({ kind: 'Differs' });
+  });
+
   test('packs that were deleted to make room are no damage, and their data is uploaded again', async () => {
     shell('echo kept > file');
     await backUp();
@@ -162,6 +198,24 @@ describe('downloads', () => {
     const { download } = await browse(base, { snapshot, paths: ['db'] });
 
     expect([await download('db'), await download('db2')].map(String)).toEqual(['consistent', 'other']);
+  });
+
+  test("a folder above an overlay's paths has the files of both snapshots", async () => {
+    shell('mkdir -p data/log; printf torn > data/db; printf other > data/db2; printf new > data/log/1');
+    const { snapshot: base } = await backUp({ exclude: ['data/log'] });
+    shell('printf consistent > data/db');
+    const paths = ['data/db', 'data/log'];
+    const { snapshot } = await backUp({ kind: 'BackupOverlay', base, paths, files: {} });
+    const { list, download } = await browse(base, { snapshot, paths });
+
+    for (const folder of ['/', 'data']) {
+      const unpacked = fresh();
+      execFileSync('tar', ['x'], { cwd: unpacked, input: await download(folder) });
+      shell(`diff -r . ${unpacked}`);
+    }
+    const sizes = (await list('data')).map(({ path, size }) => `${path} ${size}`);
+    expect(sizes.toSorted()).toEqual(['/data/db 10', '/data/db2 5', '/data/log 0']);
+    expect(await list('/')).toMatchObject([{ path: '/data' }]);
   });
 
   test('each name is downloaded as it is listed or typed', async () => {

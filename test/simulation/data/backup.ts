@@ -3,13 +3,14 @@
  * where restic would read it again.
  */
 import type { BackupOperation, OverlayOperation } from '../../../src/domain/data/mover/task.ts';
+import { USUAL_VARIATION } from '../../../src/domain/data/points/volume-destruction.ts';
 import { Sweeper } from '../../../src/mover-pod/sweep.ts';
 import type { Disk, DiskFile, Files } from './disk.ts';
 import { fingerprintOf, looksUnchanged, sampleOf, sizeOf, walk } from './files.ts';
 import { findMissingPacks } from './maintenance.ts';
 import { digestOf } from './records.ts';
 import { packOf } from './repository.ts';
-import type { Restic, Stages } from './restic.ts';
+import { damage, type Restic, type Stages } from './restic.ts';
 
 /** Up to this size every file is read. */
 const SMALL = { bytes: 128 * 2 ** 20, files: 5_000 };
@@ -92,10 +93,12 @@ export function* unlessOnlyLogged(
     const result = yield* copy;
     return result.kind === 'BackedUp' ? { ...result, unloggedDigest } : result;
   }
-  const { snapshot, digest } = logged.base;
-  yield integrity === 'Check' ? 'read' : 'nothing';
+  const { snapshot, digest, files = 0 } = logged.base;
+  yield 'read';
   if (integrity === 'Repair' || digest !== unloggedDigest) return { kind: 'Differs' };
-  const problem = integrity === 'Check' ? findMissingPacks(restic) : undefined;
+  if (walk(disk.files, exclude).size * USUAL_VARIATION < files) return { kind: 'Differs' };
+  const isLost = restic.repository.has('snapshots', snapshot) && !isIndexed(snapshot, restic);
+  const problem = isLost ? damage(`${snapshot} not found in index`).failure : findMissingPacks(restic);
   return problem ?? { kind: 'BackedUp', snapshot, bytes: 0, bytesUploaded: 0, wasFullRead: false };
 }
 

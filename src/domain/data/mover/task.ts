@@ -108,12 +108,12 @@ const backup = z.object({
   reuse: z.object({ digest: z.string().optional(), isStored: z.boolean().optional() }).optional(),
   /**
    * Asks for a digest of all but these paths, which a database's log restores. With `base`, nothing is copied: the
-   * result is that snapshot if the digest is the same, and otherwise `Differs`.
+   * result is that snapshot if the digest is the same and few of its `files` are gone, and otherwise `Differs`.
    */
   logged: z
     .object({
       paths: z.array(z.string()),
-      base: z.object({ snapshot: snapshotId, digest: z.string() }).optional(),
+      base: z.object({ snapshot: snapshotId, digest: z.string(), files: z.int().optional() }).optional(),
     })
     .optional(),
   /** Writes mapped pages back first. It fails on a file system where that proves nothing. */

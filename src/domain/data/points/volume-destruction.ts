@@ -45,7 +45,7 @@ export function findDestruction(
   return { point, message };
 }
 
-const USUAL_VARIATION = 1.1;
+export const USUAL_VARIATION = 1.1;
 
 const readableFiles = (content: VolumeContent): number =>
   content.sample.files * (encryptedShare(content) < 0.75 ? 1 - encryptedShare(content) : 0.25);

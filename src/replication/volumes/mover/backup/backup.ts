@@ -320,7 +320,11 @@ export function fileOperation(request: FileRequest, now: Instant) {
       exclude: [...exclude, ...omit],
       logged: logged && {
         paths: [...logged.paths],
-        base: logged.base && { snapshot: logged.base.snapshot, digest: logged.base.replay?.digest ?? '' },
+        base: logged.base && {
+          snapshot: logged.base.snapshot,
+          digest: logged.base.replay?.digest ?? '',
+          files: logged.base.sample?.files,
+        },
       },
       hasNewInodes: clone?.properties.clone === 'FileCopy',
       sqlite: sqlite && {
