@@ -10,7 +10,7 @@ import { replicatorContract } from '../src/api/replicator-contract.ts';
 import { drScenarioKind } from '../src/api/v1alpha1/dr-scenario.ts';
 import type { KindDefinition } from '../src/api/v1alpha1/kind-definition.ts';
 import { kinds } from '../src/api/v1alpha1/kinds.ts';
-import { kindReadiness } from '../src/domain/graph/readiness.ts';
+import { kindReadiness } from '../src/domain/graph/readiness/rules.ts';
 import { executionReport, REPORT_FORMAT } from '../src/reporting/report/report.ts';
 import { manualClock } from '../test/support/manual-clock.ts';
 import { sampleMetrics } from '../test/support/metrics/sample-metrics.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { kindReadiness } from '../../src/domain/graph/readiness.ts';
+import { kindReadiness } from '../../src/domain/graph/readiness/rules.ts';
 import { readinessPage } from './readiness-page.ts';
 
 describe('readinessPage', () => {

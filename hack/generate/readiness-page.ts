@@ -1,6 +1,6 @@
 /** Generates the readiness reference from the built-in rules. Pure. */
 
-import type { KindReadiness } from '../../src/domain/graph/readiness.ts';
+import type { KindReadiness } from '../../src/domain/graph/readiness/rules.ts';
 import { table } from './reference-page.ts';
 
 const code = (text: string): string => `\`${text}\``;

@@ -2,7 +2,6 @@
 
 import { parseRefKey } from '../api/object.ts';
 import type { TransformSpec } from '../api/v1alpha1/dr-scenario-transforms.ts';
-import type { MissingDependency } from '../domain/data/platform/missing-dependency.ts';
 import {
   missingHosts,
   type RegionNames,
@@ -15,6 +14,7 @@ import {
   remainingUses,
 } from '../domain/executions/feasibility/source-region/addresses.ts';
 import { resolveServiceName } from '../domain/graph/infer/host-names.ts';
+import type { MissingDependency } from '../domain/records/scenario/feasibility-finding.ts';
 import type { OpenPoint } from '../replication/engine.ts';
 import type { Cluster } from '../system/kube/cluster.ts';
 import { sharedClient } from '../system/kube/confined-cluster.ts';

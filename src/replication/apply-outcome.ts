@@ -1,10 +1,10 @@
 /** Options for restores and dry runs of a recovery point, and their per-object outcomes. */
+
 import type { KubeObject } from '../api/object.ts';
 import type { VolumesSpec } from '../api/v1alpha1/dr-scenario-volumes.ts';
 import type { Clock, Instant, Millis, Tick } from '../domain/base/time.ts';
 import type { VolumeGuard } from '../domain/data/mover/set-aside.ts';
-import type { MissingDependency } from '../domain/data/platform/missing-dependency.ts';
-import type { Finding } from '../domain/records/scenario/feasibility-finding.ts';
+import type { Finding, MissingDependency } from '../domain/records/scenario/feasibility-finding.ts';
 
 /** Why an object was not applied and how to fix it. The outcome's `message` contains both. */
 export interface FailureExplanation {

@@ -2,10 +2,10 @@
 
 import type { ComponentChildren } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
-import { NAMESPACE_RULE } from '../../../src/domain/graph/infer/namespace-rule.ts';
 import { type Evidence, type GraphRecord, wavesOf } from '../../../src/domain/graph/render/record.ts';
 import { keyShortener } from '../../../src/domain/graph/render/text.ts';
 import { keysOf, ruleText } from '../../../src/domain/graph/render/tree.ts';
+import { NAMESPACE_RULE } from '../../../src/domain/graph/types.ts';
 import { Button } from '../../parts/button.tsx';
 
 interface Props {

@@ -8,10 +8,10 @@ import type { MonthlyCost } from '../../domain/executions/feasibility/monthly-co
 import { describeVolumeRpo, type VolumeRpo } from '../../domain/executions/feasibility/volume-rpo.ts';
 import type { SpecChange } from '../../domain/executions/protection/spec-diff.ts';
 import { isEmptyDiff, type PlanDiff, type Prediction } from '../../domain/graph/diff/plan-diff.ts';
-import { NAMESPACE_RULE } from '../../domain/graph/infer/namespace-rule.ts';
 import type { Evidence } from '../../domain/graph/render/record.ts';
 import { keyShortener, leftOutText, type Style, truncateMiddle } from '../../domain/graph/render/text.ts';
 import { ruleText, wrapText } from '../../domain/graph/render/tree.ts';
+import { NAMESPACE_RULE } from '../../domain/graph/types.ts';
 import type { Finding } from '../../domain/records/scenario/feasibility-finding.ts';
 import { type TransformReport, transformLines } from '../commands/plan-transforms.ts';
 import { costText } from './cost-text.ts';

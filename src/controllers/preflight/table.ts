@@ -4,8 +4,7 @@
  */
 
 import type { FindingReason } from '../../api/v1alpha1/dr-scenario-feasibility.ts';
-import type { MissingDependency } from '../../domain/data/platform/missing-dependency.ts';
-import type { Finding } from '../../domain/records/scenario/feasibility-finding.ts';
+import type { Finding, MissingDependency } from '../../domain/records/scenario/feasibility-finding.ts';
 import { deployerFindings } from '../../recovery/gitops/deployer-findings.ts';
 import { finalizerFindings, swapFindings } from '../../recovery/pvc-restore/preflight.ts';
 import { checkNoSplit } from '../dr-execution/steps/replica-sets.ts';

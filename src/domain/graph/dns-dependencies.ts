@@ -13,7 +13,7 @@ import type { PointObject, PointView } from '../objects/point-format/point.ts';
 import { hostnamesRoutedBy, routesOf } from '../objects/routed-hostnames.ts';
 import { frontendKey, frontendOf } from './dns/desired.ts';
 import { runOnceKinds } from './operators/run-once.ts';
-import { needsOf } from './ordering/topology.ts';
+import { needsOf, reachable } from './ordering/topology.ts';
 
 /** The recovery point, transformed for the recovery region. */
 export type PlannedPoint = PointView<'units' | 'edges'> & {
@@ -117,17 +117,8 @@ function unitsBehind(
   entryPoints: readonly string[],
   { unitOf, running, needs, behind }: PointIndex,
 ): readonly string[] | undefined {
-  const found = new Set(entryPoints.flatMap((key) => unitOf.get(key) ?? []));
-  const needed = new Set<string>();
-  // Iteration also visits the units that the loop adds.
-  for (const unit of found) {
-    for (const need of needs.get(unit) ?? []) {
-      found.add(need);
-      needed.add(need);
-    }
-    for (const workload of behind(unit)) found.add(workload);
-  }
-  return [...found].some((unit) => running.has(unit))
-    ? [...found].filter((unit) => !needed.has(unit))
-    : undefined;
+  const starts = entryPoints.flatMap((key) => unitOf.get(key) ?? []);
+  const found = [...reachable(starts, (unit) => [...(needs.get(unit) ?? []), ...behind(unit)])];
+  const needed = new Set(found.flatMap((unit) => needs.get(unit) ?? []));
+  return found.some((unit) => running.has(unit)) ? found.filter((unit) => !needed.has(unit)) : undefined;
 }

@@ -113,7 +113,7 @@ export function ruleMatchesOf(
   const own = known.getOrInsertComputed(object, () =>
     rules.own.flatMap((rule) => rule.find(object).map(toMatch(rule))).toSorted(compareMatches),
   );
-  const others = rules.inventory.flatMap((rule) => rule.find(object, inventory).map(toMatch(rule)));
+  const others = rules.inventory.flatMap((rule) => rule.findAmong(object, inventory).map(toMatch(rule)));
   return others.length === 0 ? own : [...own, ...others].toSorted(compareMatches);
 }
 

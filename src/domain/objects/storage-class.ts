@@ -12,13 +12,13 @@ export interface RequestedClass {
   readonly field: string;
 }
 
-const ANNOTATION = 'volume.beta.kubernetes.io/storage-class';
+export const STORAGE_CLASS_ANNOTATION = 'volume.beta.kubernetes.io/storage-class';
 
 /** @returns undefined if the PVC specifies no class, in which case the cluster assigns its default */
 export function storageClassOf(pvc: unknown): RequestedClass | undefined {
-  const annotated = fieldsAt(pvc, 'metadata', 'annotations')?.[ANNOTATION];
+  const annotated = fieldsAt(pvc, 'metadata', 'annotations')?.[STORAGE_CLASS_ANNOTATION];
   if (typeof annotated === 'string')
-    return { name: annotated, field: `metadata.annotations["${ANNOTATION}"]` };
+    return { name: annotated, field: `metadata.annotations["${STORAGE_CLASS_ANNOTATION}"]` };
   const name = textAt(pvc, 'spec', 'storageClassName');
   return name === undefined ? undefined : { name, field: 'spec.storageClassName' };
 }

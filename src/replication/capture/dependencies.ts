@@ -6,7 +6,6 @@
 import { definedFields } from '../../api/fields.ts';
 import { type KubeObject, refKey, refOf } from '../../api/object.ts';
 import type { Denial } from '../../domain/base/denial.ts';
-import type { MissingDependency } from '../../domain/data/platform/missing-dependency.ts';
 import { isSystemComponent } from '../../domain/graph/selection/cluster-components.ts';
 import { KUBE_SYSTEM } from '../../domain/graph/selection/cluster-supplied.ts';
 import { omissionChecker } from '../../domain/graph/selection/omitted-objects.ts';
@@ -21,6 +20,7 @@ import {
   type SupportOptions,
 } from '../../domain/graph/selection/supporting-objects.ts';
 import type { LeftOut, Reference } from '../../domain/graph/types.ts';
+import type { MissingDependency } from '../../domain/records/scenario/feasibility-finding.ts';
 import type { ResourceType } from '../../system/kube/cluster.ts';
 import type { ReadScope } from '../source/mirror-kind.ts';
 import type { SourceReader } from '../source/reader.ts';

@@ -3,6 +3,7 @@
  * managers before it assigns anything, so they tell the two apart. The normal form has neither, and digests depend on
  * that, so choices are added to it when an object is written. Pure.
  */
+
 import { isDeepStrictEqual } from 'node:util';
 import { arrayAt, at, type Fields, fieldsAt, isFields, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
@@ -10,10 +11,10 @@ import { CHOSEN_ANNOTATION, FIELD_MANAGER } from '../../api/ownership.ts';
 import { truncate } from '../../api/truncate.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
 import { valueAt } from '../../domain/base/json-pointer.ts';
-import type { MissingDependency } from '../../domain/data/platform/missing-dependency.ts';
 import { isUserManager } from '../../domain/graph/gitops/field-managers.ts';
 import { type Path, pathText } from '../../domain/objects/field-path.ts';
 import { kindOf } from '../../domain/objects/kinds.ts';
+import type { MissingDependency } from '../../domain/records/scenario/feasibility-finding.ts';
 import { withoutKeys } from './editing.ts';
 import { managedFieldsEntries } from './managed-fields.ts';
 import { normalize, STATE_ANNOTATIONS } from './normalize.ts';

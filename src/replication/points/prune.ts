@@ -11,12 +11,7 @@
 import { POINTS_GONE_ANNOTATION } from '../../api/ownership.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
 import { fromRfc3339, type Instant, instant } from '../../domain/base/time.ts';
-import {
-  describeDropped,
-  describeKept,
-  type RetainedPoint,
-  retained,
-} from '../../domain/data/points/retention.ts';
+import { type RetainedPoint, retained } from '../../domain/data/points/retention.ts';
 import { mayDelete, type Permit } from '../../domain/executions/deletion/may-delete.ts';
 import type { Log } from '../../system/runtime/log.ts';
 import type { Store } from '../../system/store/store.ts';
@@ -96,12 +91,9 @@ async function droppedOf(pruning: Pruning, signal: AbortSignal): Promise<Readonl
     users.set(request.justVerified, 'the capture that has just verified it');
   for (const [name, user] of use.inUse) users.set(name, user);
   const { kept, dropped } = retained(withHolds, request.policy, users, now);
-  log.debug(
-    { kept: kept.map(({ name, because }) => [name, ...because.map(describeKept)]) },
-    'points to keep',
-  );
+  log.debug({ kept: kept.map(({ name, because }) => [name, ...because]) }, 'points to keep');
   return new Map([
-    ...dropped.map(({ name, because }) => [name, describeDropped(because)] as const),
+    ...dropped.map(({ name, because }) => [name, because] as const),
     ...lost.map(({ name }) => [name, 'its archive is missing'] as const),
   ]);
 }

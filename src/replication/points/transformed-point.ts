@@ -3,11 +3,11 @@
  * dry runs and comparisons need not know about transforms. The stored point is unchanged, and its digests are verified
  * before any transform runs.
  */
+
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import type { TransformSpec } from '../../api/v1alpha1/dr-scenario-transforms.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
 import { valueAt } from '../../domain/base/json-pointer.ts';
-import type { MissingDependency } from '../../domain/data/platform/missing-dependency.ts';
 import { type CompiledTransforms, compileTransforms } from '../../domain/data/transforms/compile.ts';
 import { transformLimits } from '../../domain/data/transforms/limits.ts';
 import { renamedKey } from '../../domain/data/transforms/namespaces.ts';
@@ -17,6 +17,7 @@ import { transformRecord } from '../../domain/data/transforms/transform-pods.ts'
 import { isPassive } from '../../domain/graph/ordering/units.ts';
 import { objectsOfUnit, type PointManifest } from '../../domain/objects/point-format/point.ts';
 import type { Passage } from '../../domain/records/access/grant.ts';
+import type { MissingDependency } from '../../domain/records/scenario/feasibility-finding.ts';
 import type { OpenPoint, TransformedPoint } from '../engine.ts';
 import { markChoices, withChoices } from '../objects/choices.ts';
 import { withChosenHost } from '../objects/normalize-platforms.ts';

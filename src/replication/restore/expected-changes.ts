@@ -1,7 +1,8 @@
 /** Predicts what a restore changes in an object of its own accord, for the previews. Pure. */
+
 import { type KubeObject, objectKey } from '../../api/object.ts';
-import type { MissingDependency } from '../../domain/data/platform/missing-dependency.ts';
 import { type AddressUse, addressesOf } from '../../domain/executions/feasibility/source-region/addresses.ts';
+import type { MissingDependency } from '../../domain/records/scenario/feasibility-finding.ts';
 import { choicesOf, droppedChoices, withChoices } from '../objects/choices.ts';
 import { type PointKeys, unlockedRelease } from './helm-records.ts';
 

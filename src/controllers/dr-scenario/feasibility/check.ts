@@ -13,11 +13,11 @@ import {
   seconds,
   type Tick,
 } from '../../../domain/base/time.ts';
-import type { MissingDependency } from '../../../domain/data/platform/missing-dependency.ts';
 import type { Demand } from '../../../domain/executions/feasibility/capacity-demand.ts';
 import type { RecoveryDryRun } from '../../../domain/executions/feasibility/feasibility.ts';
 import type { OutsideCall } from '../../../domain/graph/infer/service-names.ts';
 import type { PointManifest } from '../../../domain/objects/point-format/point.ts';
+import type { MissingDependency } from '../../../domain/records/scenario/feasibility-finding.ts';
 import { isCertainFailure } from '../../../domain/records/scenario/feasibility-finding.ts';
 import { callsOfPoint } from '../../../domain/views/region/calls.ts';
 import type { DeployedRegion } from '../../../recovery/gitops/deployer-hosts.ts';

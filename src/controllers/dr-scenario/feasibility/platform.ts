@@ -1,4 +1,5 @@
 /** Compares what a recovery point needs from the platform, and adds to it, with what both regions run. */
+
 import { textAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey, parseRefKey, refKey, refOf } from '../../../api/object.ts';
 import type { PlatformStatus } from '../../../api/v1alpha1/dr-scenario-region.ts';
@@ -17,7 +18,6 @@ import {
   hasAssignedAddress,
   isLoadBalancer,
 } from '../../../domain/data/platform/load-balancers.ts';
-import type { MissingDependency } from '../../../domain/data/platform/missing-dependency.ts';
 import {
   controllerLink,
   describeNeed,
@@ -44,6 +44,7 @@ import { isCustom, kindName, kindOf } from '../../../domain/objects/kinds.ts';
 import { namespaceMapper } from '../../../domain/objects/namespace-mapping.ts';
 import { keepsPodsRunning } from '../../../domain/objects/pod-template.ts';
 import { allows, toUse } from '../../../domain/records/access/grant.ts';
+import type { MissingDependency } from '../../../domain/records/scenario/feasibility-finding.ts';
 import { replicatorsOf } from '../../../domain/records/scenario/replicator-subjects.ts';
 import type { OpenPoint } from '../../../replication/engine.ts';
 import { CSI_DRIVER } from '../../../replication/volumes/kinds.ts';

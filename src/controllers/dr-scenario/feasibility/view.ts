@@ -15,7 +15,6 @@ import {
   toRfc3339,
 } from '../../../domain/base/time.ts';
 import { judgePlatform } from '../../../domain/data/platform/findings.ts';
-import type { MissingDependency } from '../../../domain/data/platform/missing-dependency.ts';
 import { snapshotLimit, snapshotWaitOf } from '../../../domain/data/volumes/snapshots.ts';
 import { withNodeStart } from '../../../domain/executions/feasibility/capacity-autoscaling.ts';
 import { measuredDurations, withBorrowed } from '../../../domain/executions/feasibility/durations.ts';
@@ -35,6 +34,7 @@ import {
 import { volumeRpos } from '../../../domain/executions/feasibility/volume-rpo.ts';
 import type { PastCaptures } from '../../../domain/executions/protection/past-captures.ts';
 import { hostnamesOf } from '../../../domain/graph/dns/desired.ts';
+import type { MissingDependency } from '../../../domain/records/scenario/feasibility-finding.ts';
 import type { Standing } from '../../region-order.ts';
 import { lastCapture } from '../capture/gather-schedule.ts';
 import type { Decision } from '../decide.ts';

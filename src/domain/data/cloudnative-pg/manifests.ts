@@ -119,7 +119,7 @@ export function clusterReferences(cluster: KubeObject): readonly Pick<ObjectRef,
   const inventory = buildInventory([cluster]);
   const referenced = operatorRules
     .filter(({ kinds }) => kinds !== 'all' && kinds.includes('Cluster.postgresql.cnpg.io'))
-    .flatMap((rule) => rule.find(cluster, inventory).map(({ to }) => to))
+    .flatMap((rule) => rule.findAmong(cluster, inventory).map(({ to }) => to))
     // Each region's operator maintains its own default monitoring queries.
     .filter(
       ({ kind, name }) => (kind === 'Secret' || kind === 'ConfigMap') && name !== 'cnpg-default-monitoring',

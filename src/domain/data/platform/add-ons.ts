@@ -4,6 +4,7 @@
  * candidate: it must also serve an unfenced object outside the scenario, or a webhook or API. One with a PVC is never
  * spared. Pure.
  */
+
 import { arrayAt, fieldsAt, textAt } from '../../../api/fields.ts';
 import { groupOf, type KubeObject, objectKey } from '../../../api/object.ts';
 import { MAX_CALLS, type PlatformStatus } from '../../../api/v1alpha1/dr-scenario-region.ts';
@@ -12,15 +13,17 @@ import { ruleMatchesOf } from '../../graph/references.ts';
 import { releaseOf } from '../../graph/selection/cluster-components.ts';
 import { hasSelector } from '../../graph/selection/serving-objects.ts';
 import { cachedInventory } from '../../objects/inventory.ts';
-import { isCustom, kindName, kindOf } from '../../objects/kinds.ts';
+import { isCustom, isCustomResource, kindName, kindOf } from '../../objects/kinds.ts';
 import { accountOf, keepsPodsRunning, mountsPvcs, podTemplatesOf } from '../../objects/pod-template.ts';
 import { ROUTE_KINDS } from '../../objects/routed-hostnames.ts';
 import {
   type Controller,
   controllerIdOf,
   controllersOfKind,
+  coversStatus,
   EVIDENCE,
   evidenceFor,
+  groupsIn,
   INGRESSES,
   ingressControllers,
   ingressEquivalents,
@@ -28,6 +31,7 @@ import {
   type Platform,
   programsOf,
   type Resource,
+  reviewedGroupsOf,
   runsSameProgram,
   supportsExtensions,
 } from './controllers.ts';
@@ -91,7 +95,7 @@ export function addOnStatus(
   const usersOf = (one: Controller): readonly KubeObject[] => {
     const known = new Set(usedOf(one).map(kindOf));
     const awaits = (object: KubeObject): boolean =>
-      isCustom(groupOf(object.apiVersion)) &&
+      isCustomResource(object) &&
       !isReconciled(object) &&
       (known.has(kindOf(object)) || reviewedGroupsOf(one).includes(groupOf(object.apiVersion)));
     return [...usedOf(one), ...served.filter(awaits)].filter(isUser);
@@ -185,12 +189,6 @@ function serversOf(object: KubeObject, { source, kinds }: AddOnFacts): readonly 
     : rivals.filter((one) => rivals.every((other) => other === one || reach(other) < reach(one)));
 }
 
-const groupsIn = (rules: readonly unknown[]): readonly string[] =>
-  rules.flatMap((rule) => arrayAt(rule, 'apiGroups').map(String));
-
-const reviewedGroupsOf = ({ extensions }: Controller): readonly string[] =>
-  groupsIn(extensions.flatMap((one) => arrayAt(one, 'webhooks')).flatMap((one) => arrayAt(one, 'rules')));
-
 /** Whether two controllers are one installation, such as an operator and its webhook. No single sign suffices. */
 function isPartOf(root: Controller, one: Controller): boolean {
   const groupsOf = (each: Controller): readonly string[] =>
@@ -270,8 +268,7 @@ function applicationMatcher(own: readonly KubeObject[]): (candidate: Controller)
 }
 
 const reportsOnRoutes = (rule: unknown): boolean =>
-  arrayAt(rule, 'apiGroups').some((group) => String(group).endsWith(INGRESSES.group)) &&
-  arrayAt(rule, 'resources').some((resource) => String(resource).endsWith('/status'));
+  groupsIn([rule]).some((group) => group.endsWith(INGRESSES.group)) && coversStatus(rule);
 
 /** Lists the field managers that are neither people nor their tools. Only a controller writes a status. */
 const writersOf = (object: KubeObject): readonly string[] =>

@@ -2,14 +2,15 @@
  * Finds the workloads that serve a cluster's custom resources, Ingresses, webhooks and aggregated APIs. Kubernetes does
  * not record that, but only a kind's controller needs the permission to watch it and write its status. Pure.
  */
-import { arrayAt, textAt } from '../../../api/fields.ts';
+
+import { arrayAt, textAt, textsAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey, refKey, refOf } from '../../../api/object.ts';
 import { indexBy } from '../../base/alike.ts';
 import { INSTANCE_LABEL } from '../../graph/gitops/tracking.ts';
 import { backendsOf, WEBHOOK_KINDS } from '../../graph/infer/extension.ts';
 import { hasSelector } from '../../graph/selection/serving-objects.ts';
 import { granteesOf } from '../../objects/inventory.ts';
-import { isCustom, kindOf } from '../../objects/kinds.ts';
+import { isCustom, kindOf, RBAC_KINDS } from '../../objects/kinds.ts';
 import { labelsAt, matches } from '../../objects/labels.ts';
 import { containersOf, podTemplatesOf, serviceAccountOf } from '../../objects/pod-template.ts';
 
@@ -22,9 +23,7 @@ const WORKLOADS = ['Deployment.apps', 'StatefulSet.apps', 'DaemonSet.apps'];
 export const PLATFORM_KINDS: readonly string[] = [
   ...WORKLOADS,
   ...EXTENSION_KINDS,
-  ...['Role', 'RoleBinding', 'ClusterRole', 'ClusterRoleBinding'].map(
-    (kind) => `${kind}.rbac.authorization.k8s.io`,
-  ),
+  ...RBAC_KINDS,
   INGRESS_CLASS,
   'Namespace',
   'Service',
@@ -50,14 +49,13 @@ export interface Platform {
   readonly ingressClasses: readonly KubeObject[];
 }
 
-const lists = (rule: unknown, field: string, ...values: readonly string[]): boolean =>
+export const lists = (rule: unknown, field: string, ...values: readonly string[]): boolean =>
   values.some((value) => arrayAt(rule, field).includes(value));
-const writes = (rule: unknown): boolean => lists(rule, 'verbs', 'update', 'patch', '*');
+export const writes = (rule: unknown): boolean => lists(rule, 'verbs', 'update', 'patch', '*');
 const ADMISSION = 'admissionregistration.k8s.io';
 
 const isAboutPlatform = (rule: unknown): boolean =>
-  lists(rule, 'apiGroups', INGRESSES.group, ADMISSION) ||
-  arrayAt(rule, 'apiGroups').some((group) => isCustom(String(group)));
+  lists(rule, 'apiGroups', INGRESSES.group, ADMISSION) || groupsIn([rule]).some(isCustom);
 
 export function platformOf(all: readonly KubeObject[]): Platform {
   const objects = new Map(all.map((object) => [objectKey(object), object]));
@@ -105,11 +103,13 @@ function rulesOf(binding: KubeObject, objects: Platform['objects']): readonly un
   return arrayAt(objects.get(refKey({ group: ref.group, kind, name })), 'rules');
 }
 
+export const coversStatus = (rule: unknown): boolean =>
+  textsAt(rule, 'resources').some((name) => name.endsWith('/status'));
+
 export const writesCustomStatus = ({ rules }: Controller): boolean =>
   [...rules.values()]
     .flat()
-    .filter((rule) => writes(rule) && arrayAt(rule, 'apiGroups').some((group) => isCustom(String(group))))
-    .some((rule) => arrayAt(rule, 'resources').some((name) => String(name).endsWith('/status')));
+    .some((one) => writes(one) && groupsIn([one]).some(isCustom) && coversStatus(one));
 
 /** How strongly a workload's permissions suggest that it is the controller of a kind. */
 export const EVIDENCE = { none: 0, possible: 1, likely: 2, writesStatus: 3 } as const;
@@ -129,9 +129,7 @@ export function evidenceFor(controller: Controller, served: Resource, namespace?
     watches && rules.some((rule) => writes(rule) && lists(rule, 'resources', ...names));
   if (changes(`${resource}/status`, '*/status')) return EVIDENCE.writesStatus;
   if (!isCustom(group)) return EVIDENCE.none;
-  const reviews = controller.extensions
-    .flatMap((extension) => arrayAt(extension, 'webhooks'))
-    .some((webhook) => arrayAt(webhook, 'rules').some((rule) => lists(rule, 'apiGroups', group)));
+  const reviews = reviewedGroupsOf(controller).includes(group);
   if (changes('*') || (reviews && changes(resource))) return EVIDENCE.likely;
   const isPossible =
     changes(resource) ||
@@ -273,3 +271,9 @@ export const mayHaveController = ({ objects }: { readonly objects: readonly { ke
   objects.some(({ key }) =>
     /^(ClusterRole(Binding)?|RoleBinding|\w+WebhookConfiguration|APIService)\./.test(key),
   );
+
+export const groupsIn = (rules: readonly unknown[]): readonly string[] =>
+  rules.flatMap((rule) => arrayAt(rule, 'apiGroups').map(String));
+
+export const reviewedGroupsOf = ({ extensions }: Controller): readonly string[] =>
+  groupsIn(extensions.flatMap((one) => arrayAt(one, 'webhooks')).flatMap((one) => arrayAt(one, 'rules')));

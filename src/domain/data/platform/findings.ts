@@ -12,8 +12,7 @@ import { isSystemNamespace } from '../../graph/selection/cluster-supplied.ts';
 import { isCustom, isCustomResource, kindOf } from '../../objects/kinds.ts';
 import { podTemplatesOf } from '../../objects/pod-template.ts';
 import { type ScenarioObject, specOf } from '../../records/scenario/facts.ts';
-import type { Finding } from '../../records/scenario/feasibility-finding.ts';
-import type { MissingDependency } from './missing-dependency.ts';
+import type { Finding, MissingDependency } from '../../records/scenario/feasibility-finding.ts';
 import { type Link, type Need, providerId } from './needs.ts';
 
 /** Something that the recovery region lacks. */
@@ -24,8 +23,6 @@ export interface Unserved extends Link, Pick<Need, 'by'> {
 }
 
 const isInjector = ({ by }: Unserved): boolean => parseRefKey(by)?.kind === 'MutatingWebhookConfiguration';
-
-const doubtOf = ({ impact }: Unserved) => (impact === 'untested' ? ({ mayStart: true } as const) : {});
 
 const CONSEQUENCES: Readonly<Record<Need['impact'], string>> = {
   timeout: 'it would never become ready',
@@ -71,7 +68,13 @@ export function judgePlatform(
     findings: [
       ...missing
         .filter(({ impact }) => impact !== 'unmanaged' && impact !== 'unknown')
-        .map((one): Finding => ({ ...describe(one), reason: 'ControllerMissing', ...doubtOf(one) })),
+        .map(
+          (one): Finding => ({
+            ...describe(one),
+            reason: 'ControllerMissing',
+            ...(one.impact === 'untested' && { mayStart: true }),
+          }),
+        ),
       ...unserved.flatMap((one) =>
         one.host === undefined ? [] : registryFindings(one, one.host, bringers(one)),
       ),

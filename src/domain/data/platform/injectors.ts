@@ -11,7 +11,7 @@ import { backendsOf } from '../../graph/infer/extension.ts';
 import { kindOf } from '../../objects/kinds.ts';
 import { matches } from '../../objects/labels.ts';
 import { podTemplatesOf } from '../../objects/pod-template.ts';
-import type { MissingDependency } from './missing-dependency.ts';
+import type { MissingDependency } from '../../records/scenario/feasibility-finding.ts';
 
 /**
  * @param objects the replicated objects

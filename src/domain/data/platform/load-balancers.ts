@@ -1,8 +1,10 @@
 /** Looks for signs that a cluster gives LoadBalancer Services an address. A provider outside it may leave none. Pure. */
+
 import { arrayAt, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { kindOf } from '../../objects/kinds.ts';
 import type { Platform } from './controllers.ts';
+import { lists, writes } from './controllers.ts';
 import { isInstalled } from './needs.ts';
 
 export const isLoadBalancer = (object: KubeObject | undefined): boolean =>
@@ -18,8 +20,7 @@ export const hasCloudProvider = (nodes: readonly KubeObject[]): boolean =>
   nodes.length === 0 || nodes.some((node) => /^(?!kind:)\w+:/.test(textAt(node, 'spec', 'providerID') ?? ''));
 
 const writesAddresses = (rule: unknown): boolean =>
-  arrayAt(rule, 'resources').includes('services/status') &&
-  ['update', 'patch', '*'].some((verb) => arrayAt(rule, 'verbs').includes(verb));
+  lists(rule, 'resources', 'services/status') && writes(rule);
 
 /** Such as MetalLB. Kubernetes creates the role of its own service controller even without a cloud. */
 export const hasAddressController = ({ objects }: Platform): boolean =>

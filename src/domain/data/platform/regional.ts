@@ -2,6 +2,7 @@
  * Finds the installations that each region needs for itself, because a copy would do harm in another cluster. The result
  * is about their workloads: whatever else shares the namespace is listed, so that nobody ignores it with them. Pure.
  */
+
 import { controllerOf, groupOf, type KubeObject, objectKey } from '../../../api/object.ts';
 import { creatorsOf } from '../../graph/gitops/field-managers.ts';
 import { hasDistributionLabel } from '../../graph/selection/added-permissions.ts';

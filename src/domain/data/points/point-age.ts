@@ -15,11 +15,8 @@ export interface DatedPoint {
  * Prefers the confirmation time even if the capture time is later, because the capturing replica's clock may have been
  * ahead. Returns undefined if the capture time cannot be parsed.
  */
-export function currentAsOf({ capturedAt, confirmedAt }: DatedPoint): Instant | undefined {
-  const captured = fromRfc3339(capturedAt);
-  const confirmed = confirmedAt === undefined ? undefined : fromRfc3339(confirmedAt);
-  return captured === undefined ? undefined : (confirmed ?? captured);
-}
+export const currentAsOf = ({ capturedAt, confirmedAt }: DatedPoint): Instant | undefined =>
+  fromRfc3339(capturedAt) === undefined ? undefined : (fromRfc3339(confirmedAt) ?? fromRfc3339(capturedAt));
 
 /** Every point begins with a `confirmedAt`, which says nothing new about the age of its volumes. */
 export const confirmedSinceCapture = ({ capturedAt, confirmedAt = '' }: DatedPoint): string | undefined =>

@@ -11,26 +11,16 @@ import { bucketUrl } from '../../objects/point-format/store-url.ts';
 import { traitsOf } from '../volumes/methods.ts';
 import { isCopied } from '../volumes/storage.ts';
 
-export interface PointData {
-  /** The number of PVCs whose data is in the point. */
-  readonly claimsWithData: number;
-  /** The number of PVCs in the point, except those that are deliberately restored empty. */
-  readonly claims: number;
-  /** The number of volumes outside PVCs whose data the point lacks. */
-  readonly uncopiedVolumes?: number;
-  /** The only recovery region known to have or read the data. Absent if every region can read it, or if unknown. */
-  readonly dataRegion?: string;
-  /** Names an object that a workload needs and the point lacks. */
-  readonly unmetNeeds?: string;
-}
-
 type DataFields = 'unmetNeeds' | 'volumes' | 'volumesWithoutData' | 'recoveryRegion' | 'uncopiedData';
 
-export function pointData(manifest: Pick<PointManifest, DataFields>): PointData {
+/** The fields of a point's entry in the status that describe its data. */
+export type PointData = Readonly<ReturnType<typeof pointData>>;
+export function pointData(manifest: Pick<PointManifest, DataFields>) {
   const { volumes = [], volumesWithoutData, recoveryRegion, uncopiedData = [] } = manifest;
   const [unmet, ...more] = manifest.unmetNeeds ?? [];
   const claimsWithData = volumes.filter(isCopied).length;
   const isRegional = volumes.some((volume) => isCopied(volume) && traitsOf(volume)?.location !== 'store');
+  // PVCs that are deliberately restored empty do not count.
   const onPurpose = new Set(volumes.flatMap(({ claim, onPurpose: is }) => (is === true ? [claim] : [])));
   const empty = volumesWithoutData.filter((claim) => !onPurpose.has(claim));
   return {

@@ -11,7 +11,7 @@ export interface SequencedPoint {
   readonly sequence?: number | undefined;
 }
 
-interface InstantPoint extends SequencedPoint {
+export interface InstantPoint extends SequencedPoint {
   readonly capturedAt: Instant;
 }
 
@@ -31,15 +31,11 @@ export const newestFirst = <Point extends TextPoint>(points: readonly Point[]): 
     (a, b) => Number(isLeftBehind(a)) - Number(isLeftBehind(b)) || byNewest(dated(a), dated(b)),
   );
 
+const dated = (point: TextPoint) => ({ ...point, capturedAt: fromRfc3339(point.capturedAt) ?? instant(0) });
+
 /** The sequence numbers of a previous store are unrelated to those of the current one. */
 const isLeftBehind = ({ historyOnly, store }: TextPoint): boolean =>
   historyOnly === true && store !== undefined;
-
-const dated = ({ name, sequence, capturedAt }: TextPoint): InstantPoint => ({
-  name,
-  sequence,
-  capturedAt: fromRfc3339(capturedAt) ?? instant(0),
-});
 
 export const nextSequence = (points: readonly SequencedPoint[]): number =>
   points.reduce((highest, point) => Math.max(highest, sequenceOf(point)), 0) + 1;

@@ -3,14 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { drScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { fromRfc3339, type Instant, instant, millis, minutes } from '../../base/time.ts';
 import { byNewest, nextSequence } from './point-order.ts';
-import {
-  describeDropped,
-  describeKept,
-  type RetainedPoint,
-  type RetentionPolicy,
-  retained,
-  retentionPolicy,
-} from './retention.ts';
+import { type RetainedPoint, type RetentionPolicy, retained, retentionPolicy } from './retention.ts';
 
 const NOW = at('2026-11-23T14:00:00Z');
 const HOUR = 3_600_000;
@@ -144,13 +137,13 @@ test('every reason has a description', () => {
     new Map([[older.name, 'a dry run']]),
     NOW,
   );
-  expect(kept.map(({ because }) => because.map(describeKept))).toEqual([
+  expect(kept.map(({ because }) => because)).toEqual([
     ['the newest verified point', 'the newest one', 'the newest of the day 2026-11-23'],
     ['in use by a dry run'],
   ]);
-  expect(dropped.map(({ because }) => describeDropped(because))).toEqual(['older than 24h']);
+  expect(dropped.map(({ because }) => because)).toEqual(['older than 24h']);
   const wanted = retained([newest, older], { ...plain, maxAge: undefined }, none, NOW);
-  expect(wanted.dropped.map(({ because }) => describeDropped(because))).toEqual([
+  expect(wanted.dropped.map(({ because }) => because)).toEqual([
     'outside the retention policy in spec.replication',
   ]);
 });
@@ -230,7 +223,7 @@ test('keeps held points, however old', () => {
     none,
     NOW,
   );
-  expect(kept.flatMap(({ because }) => because.map(describeKept))).toContain('held: audit');
+  expect(kept.flatMap(({ because }) => because)).toContain('held: audit');
 });
 
 test('keeps the last points created, even if a fast clock gave earlier ones later timestamps', () => {

@@ -9,19 +9,15 @@ import {
   elapsed,
   formatDuration,
   type Instant,
-  instant,
   type Millis,
   millis,
   parseDuration,
 } from '../../base/time.ts';
 import { DEFAULT_RECENT } from '../../records/scenario/defaults.ts';
+import type { InstantPoint } from './point-order.ts';
 import { byNewest } from './point-order.ts';
 
-export interface RetainedPoint {
-  readonly name: string;
-  /** See {@link byNewest}. */
-  readonly sequence?: number | undefined;
-  readonly capturedAt: Instant;
+export interface RetainedPoint extends InstantPoint {
   /** It was read back and compared with the source. */
   readonly verified: boolean;
   /** Earlier points that contain objects the user has excluded since. */
@@ -58,39 +54,13 @@ export interface RetentionPolicy {
   readonly deduplicated?: Partial<Record<Period, number>>;
 }
 
-const KEPT = {
-  'newest-verified': 'the newest verified point',
-  newest: 'the newest point, while none is verified',
-  'excluded-since': 'the last one that contains objects excluded since',
-  // The best point has fewer objects, which may have been deleted by mistake a few at a time.
-  fullest: 'the one with the most objects in the last day',
-  // That may be intended, so nobody is notified.
-  'before-shrinking': 'the last one before the volume data shrank by half',
-  // Deleting a few PVCs is routine and no mass deletion, but may still be a mistake.
-  'deleted-pvc': 'the last one with a PVC that was deleted since',
-  complete: 'the last one with everything that its workloads need',
-  recent: 'it stands for a recent period of ten minutes',
-  proven: 'the last one that passed a DR test',
-};
-
-export type KeptBecause =
-  | { readonly kind: keyof typeof KEPT }
-  | { readonly kind: 'in-use'; readonly by: string }
-  | { readonly kind: 'held'; readonly reason: string }
-  | { readonly kind: 'count'; readonly keep: number }
-  /** `bucket` as 2026-11-23T14, 2026-11-23, 2026-11-23 (a Monday), 2026-11. */
-  | { readonly kind: 'period'; readonly period: Period; readonly bucket: string };
-
-export type DroppedBecause =
-  { readonly kind: 'too-old'; readonly maxAge: Millis } | { readonly kind: 'not-wanted' };
-
 export interface Retention {
   /** Newest first, each with every reason. */
-  readonly kept: readonly { readonly name: string; readonly because: readonly KeptBecause[] }[];
-  readonly dropped: readonly { readonly name: string; readonly because: DroppedBecause }[];
+  readonly kept: readonly { readonly name: string; readonly because: readonly string[] }[];
+  readonly dropped: readonly { readonly name: string; readonly because: string }[];
 }
 
-export type Period = 'hour' | 'day' | 'week' | 'month';
+type Period = 'hour' | 'day' | 'week' | 'month';
 
 const PERIOD_HOURS = [
   ['monthly', 28 * 24],
@@ -126,7 +96,7 @@ export function retentionPolicy(spec: DRScenarioSpec): RetentionPolicy {
       ...(daily === undefined && { day: DEFAULT_RECENT.daily }),
     },
     ...counts,
-    maxAge: maxAge === undefined || retentionProblem(spec) !== undefined ? undefined : parseDuration(maxAge),
+    maxAge: retentionProblem(spec) === undefined ? parseDuration(maxAge) : undefined,
   };
 }
 
@@ -145,19 +115,21 @@ export function retained(
 ): Retention {
   const newestFirst = points.toSorted(byNewest);
   const wanted = wantedBy(newestFirst, policy, now);
-  const kept: { name: string; because: KeptBecause[] }[] = [];
-  const dropped: { name: string; because: DroppedBecause }[] = [];
+  const kept: { name: string; because: string[] }[] = [];
+  const dropped: { name: string; because: string }[] = [];
   for (const point of newestFirst) {
-    const { name } = point;
-    const by = inUse.get(name);
-    const always: KeptBecause[] = by === undefined ? [] : [{ kind: 'in-use', by }];
-    if (point.held !== undefined) always.push({ kind: 'held', reason: point.held });
-    if (point === bestOf(newestFirst)) always.push({ kind: point.verified ? 'newest-verified' : 'newest' });
+    const { name, held, verified } = point;
+    const because = inUse.has(name) ? [`in use by ${inUse.get(name)}`] : [];
+    if (held !== undefined) because.push(`held: ${held}`);
+    if (point === bestOf(newestFirst))
+      because.push(verified ? 'the newest verified point' : 'the newest point, while none is verified');
+
     const { maxAge } = policy;
     const tooOld = maxAge !== undefined && elapsed(point.capturedAt, now) > maxAge;
-    const because = [...always, ...(tooOld ? [] : (wanted.get(name) ?? []))];
+    if (!tooOld) because.push(...(wanted.get(name) ?? []));
     if (because.length > 0) kept.push({ name, because });
-    else dropped.push({ name, because: tooOld ? { kind: 'too-old', maxAge } : { kind: 'not-wanted' } });
+    else if (tooOld) dropped.push({ name, because: `older than ${formatDuration(maxAge)}` });
+    else dropped.push({ name, because: 'outside the retention policy in spec.replication' });
   }
   return { kept, dropped };
 }
@@ -171,14 +143,10 @@ export function largestRecentPoint<Point extends Pick<RetainedPoint, 'capturedAt
   now: Instant,
 ): Point | undefined {
   const [best, ...earlier] = newestFirst.filter(({ verified }) => verified);
-  let largest = best;
-  for (const point of earlier)
-    if (
-      elapsed(point.capturedAt, now) <= LARGEST_POINT_WINDOW &&
-      (point.objects ?? 0) > (largest?.objects ?? 0)
-    )
-      largest = point;
-  return largest === best ? undefined : largest;
+  return earlier
+    .filter(({ capturedAt }) => elapsed(capturedAt, now) <= LARGEST_POINT_WINDOW)
+    .filter(({ objects = 0 }) => objects > (best?.objects ?? 0))
+    .toSorted((a, b) => (b.objects ?? 0) - (a.objects ?? 0))[0];
 }
 
 /** Returns the point that a failover would use. */
@@ -189,27 +157,30 @@ function wantedBy(
   newestFirst: readonly RetainedPoint[],
   { keep, hourly, daily, weekly, monthly, deduplicated = {} }: RetentionPolicy,
   now: Instant,
-): ReadonlyMap<string, readonly KeptBecause[]> {
-  const wanted = new Map<string, KeptBecause[]>();
-  const want = ({ name }: RetainedPoint, because: KeptBecause) => wanted.getOrInsert(name, []).push(because);
-  const lastWith = new Set(bestOf(newestFirst)?.lastWith);
-  for (const point of newestFirst) if (lastWith.has(point.name)) want(point, { kind: 'excluded-since' });
-  const { name: by = '', carriedFrom = [] } = bestOf(newestFirst) ?? {};
-  for (const point of newestFirst.filter(({ name }) => carriedFrom.includes(name)))
-    want(point, { kind: 'in-use', by });
-  const largest = largestRecentPoint(newestFirst, now);
-  if (largest !== undefined) want(largest, { kind: 'fullest' });
-  const larger = lastBeforeShrinking(newestFirst, now);
-  if (larger !== undefined) want(larger, { kind: 'before-shrinking' });
-  for (const point of newestFirst.filter(({ isLastProven }) => isLastProven)) want(point, { kind: 'proven' });
-  const count = Math.max(keep, 1);
+): ReadonlyMap<string, readonly string[]> {
+  const wanted = new Map<string, string[]>();
+  const want = (because: string, ...points: readonly (RetainedPoint | undefined)[]): void => {
+    for (const point of new Set(points)) if (point) wanted.getOrInsert(point.name, []).push(because);
+  };
+  const named = (names: readonly string[] = []) => newestFirst.filter(({ name }) => names.includes(name));
+  const best = bestOf(newestFirst);
+  want('the last one that contains objects excluded since', ...named(best?.lastWith));
+  want(`in use by ${best?.name}`, ...named(best?.carriedFrom));
+  // The best point has fewer objects, which may have been deleted by mistake a few at a time.
+  want('the one with the most objects in the last day', largestRecentPoint(newestFirst, now));
+  // That may be intended, so nobody is notified.
+  want('the last one before the volume data shrank by half', lastBeforeShrinking(newestFirst, now));
+  want('the last one that passed a DR test', ...newestFirst.filter(({ isLastProven }) => isLastProven));
+
   const verified = newestFirst.filter((point) => point.verified);
   const complete = verified.find(({ isIncomplete }) => isIncomplete !== true);
-  if (complete !== undefined && complete !== verified[0]) want(complete, { kind: 'complete' });
-  for (const point of lastWithDeletedPvcs(verified, now)) want(point, { kind: 'deleted-pvc' });
+  if (complete !== verified[0]) want('the last one with everything that its workloads need', complete);
+  // Deleting a few PVCs is routine and no mass deletion, but may still be a mistake.
+  want('the last one with a PVC that was deleted since', ...lastWithDeletedPvcs(verified, now));
   // Points that failed verification must not displace verified ones.
-  for (const point of new Set([...newestFirst.slice(0, count), ...verified.slice(0, count)]))
-    want(point, { kind: 'count', keep: count });
+  const newest = [newestFirst, verified].flatMap((points) => points.slice(0, Math.max(keep, 1)));
+  want(keep > 1 ? `among the newest ${keep}` : 'the newest one', ...newest);
+
   const periods = { hour: hourly, day: daily, week: weekly, month: monthly } as const;
   const cheap = newestFirst.filter(({ isDeduplicated }) => isDeduplicated);
   for (const period of ['hour', 'day', 'week', 'month'] as const)
@@ -217,9 +188,9 @@ function wantedBy(
       ...representatives(newestFirst, period).slice(0, periods[period]),
       ...representatives(cheap, period).slice(0, deduplicated[period] ?? 0),
     ])
-      want(point, { kind: 'period', period, bucket });
+      want(`the newest of the ${period} ${bucket}`, point);
   if (deduplicated.hour !== undefined)
-    for (const point of recentCopies(cheap)) want(point, { kind: 'recent' });
+    want('it stands for a recent period of ten minutes', ...recentCopies(cheap));
   return wanted;
 }
 
@@ -274,30 +245,10 @@ function representatives(
   return [...chosen].toSorted(([a], [b]) => (a < b ? 1 : -1));
 }
 
-const DAY_MILLIS = 86_400_000;
-
 /** In UTC; a week is named by its Monday. */
 function bucketOf(moment: Instant, period: Period): string {
-  const at = period === 'week' ? instant(moment - daysSinceMonday(moment) * DAY_MILLIS) : moment;
-  const length = { hour: '2026-11-23T14', day: '2026-11-23', week: '2026-11-23', month: '2026-11' }[period]
-    .length;
-  return new Date(at).toISOString().slice(0, length);
-}
-
-const daysSinceMonday = (moment: Instant): number => (new Date(moment).getUTCDay() + 6) % 7;
-
-export function describeKept(because: KeptBecause): string {
-  if (because.kind === 'in-use') return `in use by ${because.by}`;
-  if (because.kind === 'held') return `held: ${because.reason}`;
-  if (because.kind === 'count')
-    return because.keep === 1 ? 'the newest one' : `among the newest ${because.keep}`;
-  return because.kind === 'period'
-    ? `the newest of the ${because.period} ${because.bucket}`
-    : KEPT[because.kind];
-}
-
-export function describeDropped(because: DroppedBecause): string {
-  return because.kind === 'too-old'
-    ? `older than ${formatDuration(because.maxAge)}`
-    : 'outside the retention policy in spec.replication';
+  const date = new Date(moment);
+  if (period === 'week') date.setUTCDate(date.getUTCDate() - ((date.getUTCDay() + 6) % 7));
+  const example = { hour: '2026-11-23T14', day: '2026-11-23', week: '2026-11-23', month: '2026-11' }[period];
+  return date.toISOString().slice(0, example.length);
 }

@@ -19,14 +19,9 @@ import { readinessByRules } from '../../graph/user-rules/readiness.ts';
 import { kindOf } from '../../objects/kinds.ts';
 import type { PodGroup } from '../../objects/point-format/pod-record.ts';
 import type { PointManifest, PointObject } from '../../objects/point-format/point.ts';
-import type { RunningTemplate } from './running-template.ts';
 
-export interface UnreadyState {
-  /** The readiness message that explains why the object was not ready. */
-  readonly message: string;
-  /** The number of available replicas, for kinds that have replicas. */
-  readonly available?: number | undefined;
-}
+/** Why an object was not ready and, for kinds that have replicas, how many were available. */
+export type UnreadyState = NonNullable<PointObject['stood']>;
 
 /** Long enough for a controller's message, and short enough to store one for every object in a point. */
 const MAX_MESSAGE = 256;
@@ -54,17 +49,9 @@ function isRunning(object: KubeObject): boolean {
 }
 
 /** The baseline fields of an object in a recovery point's manifest. */
-export interface ReadinessBaseline {
-  /** The object's best state. Absent if it was ready, or is unknown. */
-  readonly stood?: UnreadyState | undefined;
-  /** Since when the object has been worse than its baseline, in RFC 3339. */
-  readonly worseSince?: string | undefined;
+export interface ReadinessBaseline extends Pick<PointObject, 'stood' | 'worseSince' | 'ran' | 'backend'> {
   /** The readiness signals that the object has reported (graph/readiness/signals.ts). */
   readonly shown?: readonly string[] | undefined;
-  /** The Pod template that the object ran, if a plain copy would start a different one. */
-  readonly ran?: RunningTemplate | undefined;
-  /** For a Service that had ready endpoints. */
-  readonly backend?: PointObject['backend'];
 }
 
 export interface ScenarioBaselines {
@@ -130,7 +117,7 @@ const rank = (stood: UnreadyState | undefined): number =>
 
 /** Whether a regression has lasted long enough that an unchanged object must be evaluated again. */
 export function isBaselineExpired({ worseSince }: ReadinessBaseline, now: Instant): boolean {
-  const since = worseSince === undefined ? undefined : fromRfc3339(worseSince);
+  const since = fromRfc3339(worseSince);
   return since !== undefined && elapsed(since, now) >= BASELINE_WINDOW;
 }
 

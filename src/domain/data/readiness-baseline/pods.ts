@@ -2,11 +2,21 @@
  * Derives a point's record of the Pods that run in the source. Placement, capacity, admission and the comparison after a
  * recovery read it, because a template shows neither what admission adds nor what an operator creates. Pure.
  */
+
 import { isDeepStrictEqual } from 'node:util';
 import { arrayAt, at, type Fields, fieldsAt, isFields, omit, pick, textAt } from '../../../api/fields.ts';
-import { groupOf, isPresent, type KubeObject, mainOwnerOf, objectKey, refKey } from '../../../api/object.ts';
+import {
+  groupOf,
+  isPresent,
+  type KubeObject,
+  mainOwnerOf,
+  objectKey,
+  ownerKeys,
+} from '../../../api/object.ts';
+import { sumOf } from '../../base/quantity.ts';
 import { compareText } from '../../base/sorting.ts';
 import { elapsed, fromRfc3339, type Instant, minutes, toRfc3339 } from '../../base/time.ts';
+import { reachable } from '../../graph/ordering/topology.ts';
 import { isCustom, isCustomResource, kindOf } from '../../objects/kinds.ts';
 import { commonLabels, LAST_APPLIED } from '../../objects/labels.ts';
 import { claimNamesOf } from '../../objects/pod-template.ts';
@@ -16,16 +26,16 @@ import { BASELINE_WINDOW, type BaselineCheck } from './baseline.ts';
 
 /** Returns an object and then its owners, from the nearest to the outermost. */
 export function withOwners(object: KubeObject, find: (key: string) => KubeObject | undefined): KubeObject[] {
-  const chain = new Set([object]);
-  // Iteration also visits the owners that the loop adds.
-  for (const link of chain) {
+  const ownerOf = (link: KubeObject) => {
     const owner = mainOwnerOf(link);
-    if (owner === undefined) continue;
-    const ref = { group: groupOf(owner.apiVersion), kind: owner.kind, name: owner.name };
-    const found = find(refKey({ ...ref, namespace: link.metadata.namespace ?? '' })) ?? find(refKey(ref));
-    if (found !== undefined) chain.add(found);
-  }
-  return [...chain];
+    return (
+      owner &&
+      ownerKeys(link, owner)
+        .flatMap((key) => find(key) ?? [])
+        .slice(0, 1)
+    );
+  };
+  return [...reachable([object], ownerOf)];
 }
 
 export interface OwnedPod {
@@ -91,8 +101,7 @@ function withAbsentPods(
 ): readonly PodGroup[] {
   const record = [...present];
   const expected = before.filter((group) => !isEdited && !isAbsenceNormal(group, now));
-  const sizeOf = (groups: readonly PodGroup[]) =>
-    groups.reduce((sum, one) => sum + Math.max(one.count, one.ready), 0);
+  const sizeOf = (groups: readonly PodGroup[]) => sumOf(groups, (one) => Math.max(one.count, one.ready));
   const mounted = new Set(present.flatMap(({ mounts = [] }) => mounts.flatMap(({ claims }) => claims)));
   // Those that were missing already come first, so that they keep their time.
   for (const earlier of before.toSorted((a, b) => Math.sign(a.count) - Math.sign(b.count))) {
@@ -157,8 +166,7 @@ export const isServing = (pod: KubeObject): boolean =>
   keepsRunning(pod) && conditionOf(pod, 'Ready')?.status === 'True';
 
 function hasJustFailed(pod: KubeObject, now: Instant): boolean {
-  const ready = arrayAt(pod, 'status', 'conditions').find((one) => textAt(one, 'type') === 'Ready');
-  const since = fromRfc3339(textAt(ready, 'lastTransitionTime') ?? pod.metadata.creationTimestamp);
+  const since = fromRfc3339(conditionOf(pod, 'Ready')?.lastTransitionTime ?? pod.metadata.creationTimestamp);
   return keepsRunning(pod) && !isServing(pod) && elapsed(since ?? now, now) < BASELINE_WINDOW;
 }
 

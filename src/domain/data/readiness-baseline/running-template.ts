@@ -4,21 +4,17 @@
  * is in ReplicaSets and ControllerRevisions, which are not replicated. It also records a replica count that a quota
  * limited, because a copy at full scale would use up the quota of other workloads.
  */
+
 import { isDeepStrictEqual } from 'node:util';
 import { at, type Fields, fieldsAt, numberAt, omit } from '../../../api/fields.ts';
 import { controllerOf, type KubeObject } from '../../../api/object.ts';
 import { type Replicas, replicasOf } from '../../graph/readiness/replicas.ts';
 import { kindOf } from '../../objects/kinds.ts';
+import type { PointObject } from '../../objects/point-format/point.ts';
 import { conditionOf } from '../../objects/status.ts';
 
-export interface RunningTemplate {
-  /** The value for `spec.template`. */
-  readonly template: Fields;
-  /** The value for `spec.replicas`, if a quota limited the workload. */
-  readonly replicas?: number | undefined;
-  /** Explains how the restored workload differs from its spec. It is shown after the object's name. */
-  readonly note: string;
-}
+/** The values for `spec.template` and, if a quota limited it, `spec.replicas`. The note follows the object's name. */
+export type RunningTemplate = NonNullable<PointObject['ran']>;
 
 /**
  * Chooses the template that most Pods run. A tie goes to the older one, which has worked for longer.
@@ -161,8 +157,7 @@ const revisionOf = ({ metadata }: KubeObject): number =>
 
 /** Removes what controllers add to a template: the hash label, the creation timestamp and the patch directive. */
 function withoutControllerFields(template: Fields): Fields {
-  const { $patch: _patch, ...own } = template;
-  const { creationTimestamp: _created, ...metadata } = fieldsAt(template, 'metadata') ?? {};
+  const metadata = omit(fieldsAt(template, 'metadata'), ['creationTimestamp']);
   const labels = omit(fieldsAt(metadata, 'labels'), ['pod-template-hash', 'rollouts-pod-template-hash']);
-  return { ...own, metadata: { ...metadata, labels } };
+  return { ...omit(template, ['$patch']), metadata: { ...metadata, labels } };
 }

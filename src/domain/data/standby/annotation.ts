@@ -25,13 +25,10 @@ const mark = z.object({ changes: z.array(change) });
 export const isStandby = (object: KubeObject): boolean =>
   ownMark(object, 'annotations', STANDBY_ANNOTATION) !== undefined;
 
-export function withStandbyAnnotation(object: KubeObject, changes: readonly Change[]): KubeObject {
-  const annotations = { ...object.metadata.annotations, [STANDBY_ANNOTATION]: JSON.stringify({ changes }) };
-  return { ...object, metadata: { ...object.metadata, annotations } };
-}
+export const standbyAnnotation = (changes: readonly Change[]) => ({
+  [STANDBY_ANNOTATION]: JSON.stringify({ changes }),
+});
 
 /** The changes that the annotation lists; empty if it is missing or malformed. */
-export function changesOf({ metadata }: KubeObject): readonly Change[] {
-  const parsed = mark.safeParse(parseJson(metadata.annotations?.[STANDBY_ANNOTATION] ?? ''));
-  return parsed.success ? parsed.data.changes : [];
-}
+export const changesOf = ({ metadata }: KubeObject): readonly Change[] =>
+  mark.safeParse(parseJson(metadata.annotations?.[STANDBY_ANNOTATION] ?? '')).data?.changes ?? [];

@@ -24,13 +24,7 @@ import {
 import { isCustomResource, kindOf } from '../../objects/kinds.ts';
 import { haltSetting, VM } from '../../objects/kubevirt/kinds.ts';
 import { conditionOf } from '../../objects/status.ts';
-import {
-  type Change,
-  changesOf,
-  isStandby,
-  STANDBY_ANNOTATION,
-  withStandbyAnnotation,
-} from './annotation.ts';
+import { type Change, changesOf, isStandby, STANDBY_ANNOTATION, standbyAnnotation } from './annotation.ts';
 
 export type Inert =
   /** `changes` are also recorded in the object's annotation. */
@@ -60,16 +54,18 @@ function withSettings(object: KubeObject, settings: readonly Setting[]): Inert {
     changes.push(was === undefined ? { field: formatPointer(path) } : { field: formatPointer(path), was });
     current = withField(current, path, value);
   }
-  return { kind: 'inert', object: withStandbyAnnotation(current, changes), changes };
+  const annotations = { ...current.metadata.annotations, ...standbyAnnotation(changes) };
+  return { kind: 'inert', object: { ...current, metadata: { ...current.metadata, annotations } }, changes };
 }
 
 /** Undoes `inert`. An object that is not a standby is returned unchanged. */
 export function revert(object: KubeObject): KubeObject {
   const { annotations } = object.metadata;
   if (annotations?.[STANDBY_ANNOTATION] === undefined) return object;
-  let current = object;
-  for (const { field, was } of changesOf(object).toReversed())
-    current = withField(current, parsePointer(field) ?? [], was);
+  const current = changesOf(object).reduceRight(
+    (to, { field, was }) => withField(to, parsePointer(field) ?? [], was),
+    object,
+  );
   const unmarked = withField(current, ['metadata', 'annotations', STANDBY_ANNOTATION], undefined);
   const hasNoAnnotations = Object.keys(unmarked.metadata.annotations ?? {}).length === 0;
   return hasNoAnnotations ? withField(unmarked, ['metadata', 'annotations'], undefined) : unmarked;
@@ -202,17 +198,9 @@ function unschedulableSelector(object: KubeObject): Setting {
  * @returns the object unchanged if `path` passes through a value that is not an object
  */
 export function withField(object: KubeObject, path: Pointer, value: unknown): KubeObject {
-  const [head, ...rest] = path;
-  if (head === undefined || rest.length === 0) return object;
-  if (head !== 'metadata') return { ...object, ...set(object, path, value) };
-  const { metadata } = object;
-  const [name = '', ...below] = rest;
-  if (below.length > 0) return { ...object, metadata: { ...metadata, ...set(metadata, rest, value) } };
-  const { [name]: _, ...others } = metadata;
   // The name identifies the object and must not change.
-  if (name === 'name') return object;
-  const kept = { ...others, name: metadata.name };
-  return { ...object, metadata: value === undefined ? kept : { ...kept, [name]: value } };
+  if (path.length < 2 || formatPointer(path) === '/metadata/name') return object;
+  return { ...object, ...set(object, path, value) };
 }
 
 function set(fields: Fields, [head, ...rest]: Pointer, value: unknown): Fields {
@@ -243,14 +231,10 @@ export function planStop(live: KubeObject, crd?: KubeObject): StopPlan {
   if (standby.kind === 'held-back') return { kind: 'unknown' };
   const changes = standby.changes.filter(({ field }) => field.startsWith('/spec/'));
   if (changes.length === 0) return { kind: 'at-rest' };
-  const annotation = withStandbyAnnotation(live, changes).metadata.annotations?.[STANDBY_ANNOTATION];
-  const fields = changes.map(({ field }) => {
-    const path = parsePointer(field) ?? [];
-    return nestedPatch(path, valueAt(standby.object, path) ?? null);
-  });
-  const patch = fields.reduce(mergeFields, {
-    metadata: { annotations: { [STANDBY_ANNOTATION]: annotation } },
-  });
+  const patch = changes
+    .map(({ field }) => parsePointer(field) ?? [])
+    .map((path) => nestedPatch(path, valueAt(standby.object, path) ?? null))
+    .reduce(mergeFields, { metadata: { annotations: standbyAnnotation(changes) } });
   return { kind: 'patch', patch };
 }
 

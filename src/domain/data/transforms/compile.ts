@@ -2,27 +2,24 @@
  * Validates and compiles the transforms of a scenario. The result is either all transforms or a list of problems. It
  * needs only the spec, so an invalid transform is rejected before any cluster is contacted.
  */
+
 import { parseJson } from '../../../api/fields.ts';
 import type { TransformSpec } from '../../../api/v1alpha1/dr-scenario-transforms.ts';
 import { parsePointer } from '../../base/json-pointer.ts';
 import { parseExpression } from '../../graph/user-rules/cel.ts';
 import type { Expression } from '../../graph/user-rules/expression.ts';
 import type { TransformLimits } from './limits.ts';
-import type { LabelMapping, Mapping } from './names.ts';
+import type { Mapping, NameMappings } from './names.ts';
 import type { Operation } from './patch.ts';
 import { PLACEHOLDER } from './text.ts';
 
-export interface CompiledTransform {
+export interface CompiledTransform extends NameMappings {
   readonly name: string;
   /** Undefined matches every object. */
   readonly match: Expression | undefined;
-  readonly storageClasses: Mapping;
-  readonly ingressClasses: Mapping;
-  readonly images: Mapping;
-  readonly nodeLabels: LabelMapping;
   /** Unlike the other mappings, it keeps a text that maps to itself, which protects it from shorter ones. */
   readonly text: Mapping;
-  readonly patch: readonly { readonly operation: Operation; readonly text: string }[];
+  readonly patch: readonly Operation[];
 }
 
 /** The combined namespace mapping of all transforms. Every transform refers to namespaces by their source names. */
@@ -84,12 +81,7 @@ function compileOne(spec: TransformSpec, report: ReportProblem): CompiledTransfo
       [...Map.groupBy(changedLabels, ({ key }) => key)].map(([key, pairs]) => [key, mappingOf(pairs)]),
     ),
     text: new Map(spec.text?.map(({ from, to }) => [from, to])),
-    patch: (spec.patch ?? []).flatMap((operation, index) => {
-      const compiled = compileOperation(operation, `patch[${index}]`, report);
-      return compiled === undefined
-        ? []
-        : [{ operation: compiled, text: `${operation.op} ${operation.path}` }];
-    }),
+    patch: (spec.patch ?? []).flatMap((one, index) => compileOperation(one, `patch[${index}]`, report) ?? []),
   };
 }
 

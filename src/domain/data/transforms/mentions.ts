@@ -3,13 +3,14 @@
  * ConfigMaps, Secrets and annotations. They are reported but not rewritten, because only the author knows what the
  * text means.
  */
-import { isFields } from '../../../api/fields.ts';
+
 import type { KubeObject } from '../../../api/object.ts';
 import { uniqueBy } from '../../base/alike.ts';
 import { type Path, pathText } from '../../objects/field-path.ts';
 import { kindOf } from '../../objects/kinds.ts';
 import { LAST_APPLIED } from '../../objects/labels.ts';
 import type { Mapping } from './names.ts';
+import { mapStrings } from './rewrite.ts';
 
 export interface Mention {
   /** The field that holds the text. */
@@ -22,7 +23,7 @@ export interface Mention {
 
 /** This many mentions are enough to show that an object needs review. */
 const MAX_MENTIONS = 8;
-const MAX_DEPTH = 64;
+
 /** No string in a stored object is longer. The remainder of a longer one is not searched. */
 const MAX_SEARCHED_LENGTH = 1_048_576;
 
@@ -65,21 +66,10 @@ export function mentionFinder(mapping: Mapping): Finder {
 /** Visits every string that a restore writes, with Secret data decoded. `path` is valid during the call only. */
 export function forEachText(object: KubeObject, visitor: (text: string, path: Path) => void): void {
   const isSecret = kindOf(object) === 'Secret';
-  const path: (string | number)[] = [];
-  const visit = (value: unknown): void => {
-    if (typeof value === 'string') {
-      const text = isSecret && path[0] === 'data' ? Buffer.from(value, 'base64').toString('latin1') : value;
-      visitor(text.slice(0, MAX_SEARCHED_LENGTH), path);
-      return;
-    }
-    if (path.length >= MAX_DEPTH) return;
-    const entries = Array.isArray(value) ? value.entries() : isFields(value) ? Object.entries(value) : [];
-    for (const [name, inner] of entries) {
-      if (typeof name === 'string' && NOT_SEARCHED.has(name)) continue;
-      path.push(name);
-      visit(inner);
-      path.pop();
-    }
-  };
-  visit(object);
+  const isVisited = (name: string): boolean => !NOT_SEARCHED.has(name);
+  mapStrings(object, isVisited, (value, path) => {
+    const text = isSecret && path[0] === 'data' ? Buffer.from(value, 'base64').toString('latin1') : value;
+    visitor(text.slice(0, MAX_SEARCHED_LENGTH), path);
+    return value;
+  });
 }

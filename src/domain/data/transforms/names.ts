@@ -1,94 +1,80 @@
 /** The transforms that replace one name by another: classes, images, and values of node labels. */
+
 import { arrayAt, isFields } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
+import { memoize } from '../../base/memoize.ts';
 import type { Path } from '../../objects/field-path.ts';
 import { isCustomResource, kindOf } from '../../objects/kinds.ts';
-import { type Field, mapFields, mapItems, type Report, type Rewriter, withAnnotation } from './rewrite.ts';
+import { STORAGE_CLASS_ANNOTATION } from '../../objects/storage-class.ts';
+import {
+  type Field,
+  mapFields,
+  mapItems,
+  type Report,
+  type Rewriter,
+  rewrite,
+  withAnnotation,
+} from './rewrite.ts';
 
 /** Maps old names to new ones. It never maps a name to itself. */
 export type Mapping = ReadonlyMap<string, string>;
 
-const mapped =
-  (mapping: Mapping, applies: (field: Field) => boolean): Rewriter =>
-  (field, report) => {
-    const { value, path } = field;
-    const to = typeof value === 'string' ? mapping.get(value) : undefined;
-    if (to === undefined || !applies(field)) return undefined;
-    report(path, value, to);
+/** Maps old values to new ones, by label key. */
+type LabelMapping = ReadonlyMap<string, Mapping>;
+
+export interface NameMappings {
+  readonly storageClasses: Mapping;
+  readonly ingressClasses: Mapping;
+  readonly images: Mapping;
+  readonly nodeLabels: LabelMapping;
+}
+
+export function mapNames(object: KubeObject, mappings: NameMappings, report: Report): KubeObject {
+  const { storageClasses: storage, ingressClasses: ingress, images, nodeLabels: labels } = mappings;
+  if ([storage, ingress, images, labels].every(({ size }) => size === 0)) return object;
+  const renameImage = imageRenamer(images);
+  const names: Rewriter = (field) => {
+    const { name, value, path } = field;
+    if (typeof value !== 'string') return undefined;
+    const classes = isStorageClassField(field) ? storage : isIngressClassField(field) ? ingress : undefined;
+    const to = isImageField(name, path) ? renameImage(value) : classes?.get(value);
+    if (to !== undefined && to !== value) report(path, value, to);
     return to;
   };
-
-const parentOf = (path: Path): string | number | undefined => path.at(-2);
-
-/** Rewrites PVCs, PVC templates and PersistentVolumes. Custom resources may also use the field `storageClass`. */
-export const storageClasses = (mapping: Mapping): Rewriter =>
-  mapped(
-    mapping,
-    ({ name, object }) =>
-      name === 'storageClassName' || (name === 'storageClass' && isCustomResource(object)),
-  );
-
-/** Rewrites Ingresses and Gateways, and `ingress.class` in the solver of a certificate issuer. */
-export const ingressClasses = (mapping: Mapping): Rewriter =>
-  mapped(
-    mapping,
-    ({ name, path, object }) =>
-      name === 'ingressClassName' ||
-      name === 'gatewayClassName' ||
-      (name === 'class' && parentOf(path) === 'ingress' && isCustomResource(object)),
-  );
-
-const CLASS_ANNOTATIONS = {
-  storage: 'volume.beta.kubernetes.io/storage-class',
-  ingress: 'kubernetes.io/ingress.class',
-} as const;
-
-/** Rewrites the legacy class annotation that predates the field. */
-export function classAnnotation(
-  object: KubeObject,
-  classType: keyof typeof CLASS_ANNOTATIONS,
-  mapping: Mapping,
-  report: Report,
-): KubeObject {
-  return withAnnotation(object, CLASS_ANNOTATIONS[classType], (value) => mapping.get(value), report);
+  let current = rewrite(object, labels.size === 0 ? [names] : [names, nodeLabels(labels)], report);
+  // These legacy annotations predate the fields.
+  current = withAnnotation(current, STORAGE_CLASS_ANNOTATION, (name) => storage.get(name), report);
+  current = withAnnotation(current, 'kubernetes.io/ingress.class', (name) => ingress.get(name), report);
+  return volumeLabels(current, labels, report);
 }
 
-const CLASS_KINDS: Readonly<Record<keyof typeof CLASS_ANNOTATIONS, ReadonlySet<string>>> = {
-  storage: new Set(['StorageClass.storage.k8s.io']),
-  ingress: new Set(['IngressClass.networking.k8s.io', 'GatewayClass.gateway.networking.k8s.io']),
-};
+/** In PVCs, PVC templates and PersistentVolumes. Custom resources may also use the field `storageClass`. */
+const isStorageClassField = ({ name, object }: Field): boolean =>
+  name === 'storageClassName' || (name === 'storageClass' && isCustomResource(object));
+
+/** In Ingresses and Gateways, and `ingress.class` in the solver of a certificate issuer. */
+const isIngressClassField = ({ name, path, object }: Field): boolean =>
+  name === 'ingressClassName' ||
+  name === 'gatewayClassName' ||
+  (name === 'class' && path.at(-2) === 'ingress' && isCustomResource(object));
+
+const INGRESS_CLASS_KINDS = ['IngressClass.networking.k8s.io', 'GatewayClass.gateway.networking.k8s.io'];
 
 /** If the object is a mapped class, returns the class that replaces it in the recovery region. */
-export function replacementOf(
-  object: KubeObject,
-  classType: keyof typeof CLASS_ANNOTATIONS,
-  mapping: Mapping,
-): string | undefined {
-  return CLASS_KINDS[classType].has(kindOf(object)) ? mapping.get(object.metadata.name) : undefined;
+export function replacementOf(object: KubeObject, mappings: NameMappings): string | undefined {
+  const [kind, { name }] = [kindOf(object), object.metadata];
+  if (kind === 'StorageClass.storage.k8s.io') return mappings.storageClasses.get(name);
+  return INGRESS_CLASS_KINDS.includes(kind) ? mappings.ingressClasses.get(name) : undefined;
 }
 
+/** In containers of all types and image volumes, in Pod templates and in custom resources. */
 export const isImageField = (name: string, path: Path): boolean =>
   name === 'image' ||
   name === 'imageName' ||
-  ((name === 'reference' || name === 'repository') && parentOf(path) === 'image');
-
-/** Rewrites the images of all container types and image volumes, in Pod templates and in custom resources. */
-export function images(mapping: Mapping): Rewriter {
-  const renamed = imageRenamer(mapping);
-  return ({ name, value, path }, report) => {
-    if (!isImageField(name, path) || typeof value !== 'string') return undefined;
-    const to = renamed(value);
-    if (to === undefined || to === value) return undefined;
-    report(path, value, to);
-    return to;
-  };
-}
-
-/** Maps old values to new ones, by label key. */
-export type LabelMapping = ReadonlyMap<string, Mapping>;
+  ((name === 'reference' || name === 'repository') && path.at(-2) === 'image');
 
 /** Rewrites the node selectors and affinities of Pods and volumes, and a StorageClass's allowedTopologies. */
-export const nodeLabels =
+const nodeLabels =
   (mapping: LabelMapping): Rewriter =>
   ({ name, value, path }, report) => {
     if (name !== 'nodeSelector' && name !== 'nodeAffinity' && name !== 'allowedTopologies') return undefined;
@@ -124,7 +110,7 @@ export function renamedItems(value: unknown, path: Path, mapping: Mapping, repor
 }
 
 /** Rewrites the topology labels of a PersistentVolume. */
-export function volumeLabels(object: KubeObject, mapping: LabelMapping, report: Report): KubeObject {
+function volumeLabels(object: KubeObject, mapping: LabelMapping, report: Report): KubeObject {
   const { labels } = object.metadata;
   if (kindOf(object) !== 'PersistentVolume' || labels === undefined) return object;
   const changed = Object.entries(labels).flatMap(([name, value]) => {
@@ -145,7 +131,7 @@ export function volumeLabels(object: KubeObject, mapping: LabelMapping, report: 
 const HUB = 'docker.io';
 
 /** The returned function gives an image's new name, or undefined if no prefix matches. */
-function imageRenamer(mapping: ReadonlyMap<string, string>): (image: string) => string | undefined {
+const imageRenamer = memoize((mapping: Mapping): ((image: string) => string | undefined) => {
   const prefixes = new Map(
     [...mapping].flatMap(([from, to]) => normalizePrefix(from).map((prefix) => [prefix, to])),
   );
@@ -159,7 +145,7 @@ function imageRenamer(mapping: ReadonlyMap<string, string>): (image: string) => 
     const to = prefixes.get(longest);
     return to === undefined ? undefined : `${to}${name.slice(longest.length)}`;
   };
-}
+});
 
 /** Matches only at a component boundary: `registry.example/shop` is not a prefix of `…/shopping`. */
 function hasPrefix(image: string, from: string): boolean {

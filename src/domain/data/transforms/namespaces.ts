@@ -54,13 +54,18 @@ function renamedStructure({ name, value, path, object }: Field, mapping: Mapping
   if (NAMESPACE_LIST_FIELD.test(name) || isListOfNames(path))
     return renamedItems(value, path, mapping, report);
   if (name === 'matchLabels') return renamedLabels(value, path, mapping, report);
-  if (name === 'matchExpressions') return renamedExpressions(value, path, mapping, report);
-  if (name === 'subjects' && Array.isArray(value))
-    return mapItems(value, (item, index) => renamedSubject(item, [...path, index], mapping, report));
-  if (name === 'rules' && ROLE_KINDS.has(kindOf(object)) && Array.isArray(value))
-    return mapItems(value, (item, index) => renamedRule(item, [...path, index], mapping, report));
-  return value;
+  const renamedItem = name === 'rules' && !ROLE_KINDS.has(kindOf(object)) ? undefined : LISTS.get(name);
+  if (renamedItem === undefined || !Array.isArray(value)) return value;
+  return mapItems(value, (item, index) =>
+    isFields(item) ? renamedItem(item, [...path, index], mapping, report) : item,
+  );
 }
+
+const LISTS = new Map([
+  ['matchExpressions', renamedExpression],
+  ['subjects', renamedSubject],
+  ['rules', renamedRule],
+]);
 
 const ROLE_KINDS: ReadonlySet<string> = new Set([
   'Role.rbac.authorization.k8s.io',
@@ -88,15 +93,13 @@ function renamedLabels(value: unknown, path: Path, mapping: Mapping, report: Rep
     .reduce<Fields>((labels, label) => renamedField(labels, label, path, mapping, report), value);
 }
 
-function renamedExpressions(value: unknown, path: Path, mapping: Mapping, report: Report): unknown {
-  if (!Array.isArray(value)) return value;
-  return mapItems(value, (expression, index) =>
-    isFields(expression) && isNameLabel(expression['key'])
-      ? mapFields(expression, (part, values) =>
-          part === 'values' ? renamedItems(values, [...path, index, part], mapping, report) : values,
-        )
-      : expression,
+const renamedList = (fields: Fields, list: string, path: Path, mapping: Mapping, report: Report): Fields =>
+  mapFields(fields, (name, value) =>
+    name === list ? renamedItems(value, [...path, name], mapping, report) : value,
   );
+
+function renamedExpression(item: Fields, path: Path, mapping: Mapping, report: Report): Fields {
+  return isNameLabel(item['key']) ? renamedList(item, 'values', path, mapping, report) : item;
 }
 
 function renamedField(fields: Fields, name: string, path: Path, mapping: Mapping, report: Report): Fields {
@@ -108,8 +111,7 @@ function renamedField(fields: Fields, name: string, path: Path, mapping: Mapping
 }
 
 /** Rewrites a ServiceAccount subject, given by its namespace or by its user or group name. */
-function renamedSubject(subject: unknown, path: Path, mapping: Mapping, report: Report): unknown {
-  if (!isFields(subject)) return subject;
+function renamedSubject(subject: Fields, path: Path, mapping: Mapping, report: Report): Fields {
   const placed = renamedField(subject, 'namespace', path, mapping, report);
   const name = textAt(placed, 'name') ?? '';
   const match = /^(system:serviceaccounts?:)([^:]+)(:.+)?$/.exec(name);
@@ -121,16 +123,13 @@ function renamedSubject(subject: unknown, path: Path, mapping: Mapping, report: 
 }
 
 /** Rewrites an RBAC rule that grants access to namespaces by name. */
-function renamedRule(rule: unknown, path: Path, mapping: Mapping, report: Report): unknown {
+function renamedRule(rule: Fields, path: Path, mapping: Mapping, report: Report): Fields {
   const resources = arrayAt(rule, 'resources');
   const isAboutNamespaces =
     arrayAt(rule, 'apiGroups').includes('') &&
     resources.length > 0 &&
     resources.every((resource) => resource === 'namespaces' || String(resource).startsWith('namespaces/'));
-  if (!isAboutNamespaces || !isFields(rule)) return rule;
-  return mapFields(rule, (name, value) =>
-    name === 'resourceNames' ? renamedItems(value, [...path, name], mapping, report) : value,
-  );
+  return isAboutNamespaces ? renamedList(rule, 'resourceNames', path, mapping, report) : rule;
 }
 
 /** Annotations that hold `namespace/name` of another object. */

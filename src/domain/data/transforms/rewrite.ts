@@ -103,3 +103,29 @@ export function withAnnotation(
   const annotations = { ...object.metadata.annotations, [name]: changed };
   return { ...object, metadata: { ...object.metadata, annotations } };
 }
+
+/**
+ * Applies `change` to the strings in a value, at any depth. `path` is valid during the call only.
+ * @param isVisited whether to enter the field `name` of the map at `path`
+ */
+export function mapStrings(
+  root: unknown,
+  isVisited: (name: string, path: Path) => boolean,
+  change: (text: string, path: Path) => string,
+): unknown {
+  const path: (string | number)[] = [];
+  const below = (step: string | number, value: unknown): unknown => {
+    path.push(step);
+    const result = visit(value);
+    path.pop();
+    return result;
+  };
+  const visit = (value: unknown): unknown => {
+    if (typeof value === 'string') return change(value, path);
+    if (path.length >= MAX_DEPTH) return value;
+    if (Array.isArray(value)) return mapItems(value, (item, index) => below(index, item));
+    if (!isFields(value)) return value;
+    return mapFields(value, (name, inner) => (isVisited(name, path) ? below(name, inner) : inner));
+  };
+  return visit(root);
+}

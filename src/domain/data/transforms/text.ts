@@ -11,14 +11,14 @@ import type { Path } from '../../objects/field-path.ts';
 import { kindOf } from '../../objects/kinds.ts';
 import { LAST_APPLIED } from '../../objects/labels.ts';
 import type { Mapping } from './names.ts';
-import { mapFields, mapItems, type Report } from './rewrite.ts';
+import type { Report } from './rewrite.ts';
+import { mapStrings } from './rewrite.ts';
 
 /** A suggested transform has this prefix where only the user knows the value. It is rejected until it is filled in. */
 export const PLACEHOLDER = 'REPLACE-WITH-';
 
 /** Limits the characters that one transform adds to one object, because chained replacements grow exponentially. */
 export const MAX_GROWTH = 65_536;
-const MAX_DEPTH = 64;
 
 /** Maps whose keys are the user's, so a key such as `name` has no special meaning. */
 const USER_MAPS: ReadonlySet<string> = new Set(['annotations', 'data', 'volumeAttributes']);
@@ -50,27 +50,13 @@ const isSkipped = (name: string): boolean => SKIPPED.has(name) || /(ClassName|Ke
 
 /** Applies `change` to every string that a `text` transform can change. `path` is valid during the call only. */
 export function mapTexts(object: KubeObject, change: (text: string, path: Path) => string): KubeObject {
-  const path: (string | number)[] = [];
-  const below = (step: string | number, value: unknown): unknown => {
-    path.push(step);
-    const result = visit(value);
-    path.pop();
-    return result;
-  };
-  const visit = (value: unknown): unknown => {
-    if (typeof value === 'string') return change(value, path);
-    if (path.length >= MAX_DEPTH) return value;
-    if (Array.isArray(value)) return mapItems(value, (item, index) => below(index, item));
-    if (!isFields(value)) return value;
+  const isVisited = (name: string, path: Path): boolean => {
     const parent = String(path.at(-1));
-    return mapFields(value, (name, inner) => (isVisited(name, parent) ? below(name, inner) : inner));
-  };
-  const isVisited = (name: string, parent: string): boolean => {
     if (path.length === 0 && kindOf(object) === 'Secret') return name === 'metadata';
     if (parent === 'metadata' && path.length === 1) return name === 'annotations';
     return USER_MAPS.has(parent) ? name !== LAST_APPLIED : !isSkipped(name);
   };
-  const changed = visit(object);
+  const changed = mapStrings(object, isVisited, change);
   if (changed === object || !isFields(changed)) return object;
   const { apiVersion, kind, metadata } = object;
   return { ...changed, apiVersion, kind, metadata: { ...metadata, ...fieldsAt(changed, 'metadata') } };

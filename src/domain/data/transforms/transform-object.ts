@@ -2,10 +2,11 @@
  * Transforms objects for the recovery region and records every changed field. Transforms are applied in the order
  * listed. Namespaces are renamed last, so that all transforms refer to them by their source names.
  */
+
 import { at, fieldsAt, isFields, textAt } from '../../../api/fields.ts';
-import { type KubeObject, type ObjectMeta, objectKey, parseRefKey } from '../../../api/object.ts';
+import { type KubeObject, objectKey, parseRefKey } from '../../../api/object.ts';
 import { truncate } from '../../../api/truncate.ts';
-import { type Pointer, valueAt } from '../../base/json-pointer.ts';
+import { formatPointer, type Pointer, valueAt } from '../../base/json-pointer.ts';
 import { DEFAULT_BUDGET, Meter, OverBudgetError } from '../../graph/user-rules/meter.ts';
 import { Trials } from '../../graph/user-rules/trials.ts';
 import { withoutSecretData } from '../../graph/user-rules/visible.ts';
@@ -13,19 +14,12 @@ import { type Path, pathText } from '../../objects/field-path.ts';
 import { kindOf } from '../../objects/kinds.ts';
 import type { CompiledTransform, CompiledTransforms } from './compile.ts';
 import { isGuarded, isSetting } from './limits.ts';
+import type { Finder } from './mentions.ts';
 import { type Mention, mentionFinder } from './mentions.ts';
-import {
-  classAnnotation,
-  images,
-  ingressClasses,
-  nodeLabels,
-  replacementOf,
-  storageClasses,
-  volumeLabels,
-} from './names.ts';
+import { mapNames, replacementOf } from './names.ts';
 import { namespaces, renamedKey, renamedMetadata } from './namespaces.ts';
 import { applyOperation, type Operation } from './patch.ts';
-import { type Report, type Rewriter, rewrite } from './rewrite.ts';
+import { type Report, rewrite } from './rewrite.ts';
 import { MAX_GROWTH, replaceText } from './text.ts';
 
 export interface FieldChange {
@@ -53,17 +47,14 @@ export type Transformed =
   /** `reason` says what is wrong and what to do. */
   | { readonly kind: 'failed'; readonly transform: string; readonly reason: string };
 
-/** Results that are computed over all objects together. */
-export interface TransformContext {
-  /** Whether a transform applies to this object, or why that could not be evaluated. */
-  readonly applies: (transform: CompiledTransform) => boolean | { readonly refused: string };
-  readonly mentions: (object: KubeObject) => readonly Mention[];
-}
+/** Why the `match` of a transform could not be evaluated on all objects. */
+type Refusal = { readonly refused: string };
 
 export function transformObject(
   object: KubeObject,
   { transforms, namespaces: mapping, limits }: CompiledTransforms,
-  { applies, mentions }: TransformContext,
+  applies: (transform: CompiledTransform) => boolean | Refusal,
+  mentions: Finder,
 ): Transformed {
   const changes: FieldChange[] = [];
   const withheld: FieldChange[] = [];
@@ -112,26 +103,22 @@ function transformOnce(
   changes: FieldChange[],
   withheld: FieldChange[] | undefined,
 ): Step {
-  const { name, storageClasses: storage, ingressClasses: ingress, nodeLabels: labels } = transform;
-  const by = replacementOf(object, 'storage', storage) ?? replacementOf(object, 'ingress', ingress);
+  const { name } = transform;
+  const by = replacementOf(object, transform);
   if (by !== undefined) return { kind: 'replaced', transform: name, by };
   const isSecret = kindOf(object) === 'Secret';
   const report: Report = (path, from, to) => changes.push(change(name, path, from, to, isSecret));
-  let current = rewrite(object, rewritersOf(transform), report);
-  current = classAnnotation(current, 'storage', storage, report);
-  current = classAnnotation(current, 'ingress', ingress, report);
-  current = volumeLabels(current, labels, report);
-  const replaced = replaceText(current, transform.text, report, (path, from, to) => {
+  let current = replaceText(mapNames(object, transform, report), transform.text, report, (path, from, to) => {
     if (withheld === undefined || isSetting(object, path)) return true;
     if (withheld.at(-1)?.field !== pathText(path)) withheld.push(change(name, path, from, to, isSecret));
     return false;
   });
-  if (replaced === undefined) {
+  if (current === undefined) {
     const reason = `text would add more than ${MAX_GROWTH} characters: use a more specific from, or add a match`;
     return { kind: 'failed', transform: name, reason };
   }
-  current = replaced;
-  for (const { operation, text } of transform.patch) {
+  for (const operation of transform.patch) {
+    const text = `${operation.op} ${formatPointer(operation.path)}`;
     const patched = patchOnce(current, operation);
     if ('reason' in patched) return { kind: 'failed', transform: name, reason: `${text} ${patched.reason}` };
     (withheld ?? changes).push(...patchChanges(name, current, patched.object, operation));
@@ -139,13 +126,6 @@ function transformOnce(
   }
   return { kind: 'changed', object: current };
 }
-
-const rewritersOf = (transform: CompiledTransform): readonly Rewriter[] => [
-  ...(transform.storageClasses.size === 0 ? [] : [storageClasses(transform.storageClasses)]),
-  ...(transform.ingressClasses.size === 0 ? [] : [ingressClasses(transform.ingressClasses)]),
-  ...(transform.images.size === 0 ? [] : [images(transform.images)]),
-  ...(transform.nodeLabels.size === 0 ? [] : [nodeLabels(transform.nodeLabels)]),
-];
 
 function patchOnce(
   object: KubeObject,
@@ -156,31 +136,19 @@ function patchOnce(
   const patched = applyOperation(document, operation);
   if (patched.kind === 'failed') return patched;
   if (operation.op === 'test') return { object };
-  const result = asObject(patched.value);
-  if (result === undefined) return { reason: 'produces an invalid Kubernetes object' };
+  const { value: result } = patched;
+  if (!isKubeObject(result)) return { reason: 'produces an invalid Kubernetes object' };
   return objectKey(result) === objectKey(object)
     ? { object: result }
     : { reason: 'changes the identity of the object: group, kind, name and namespace must not change' };
 }
 
-function asObject(value: unknown): KubeObject | undefined {
-  const apiVersion = textAt(value, 'apiVersion');
-  const kind = textAt(value, 'kind');
-  const metadata = fieldsAt(value, 'metadata');
-  if (!isFields(value) || apiVersion === undefined || kind === undefined || !isMeta(metadata))
-    return undefined;
-  return { ...value, apiVersion, kind, metadata };
-}
-
-function isMeta(metadata: unknown): metadata is ObjectMeta {
-  const isStringMap = (value: unknown): boolean =>
-    value === undefined ||
-    (isFields(value) && Object.values(value).every((text) => typeof text === 'string'));
+function isKubeObject(value: unknown): value is KubeObject {
+  const isStringMap = (map: unknown): boolean =>
+    map === undefined || (isFields(map) && Object.values(map).every((text) => typeof text === 'string'));
   return (
-    isFields(metadata) &&
-    textAt(metadata, 'name') !== undefined &&
-    isStringMap(metadata['labels']) &&
-    isStringMap(metadata['annotations'])
+    [['apiVersion'], ['kind'], ['metadata', 'name']].every((path) => textAt(value, ...path) !== undefined) &&
+    ['labels', 'annotations'].every((field) => isStringMap(at(value, 'metadata', field)))
   );
 }
 
@@ -243,17 +211,13 @@ export function transformObjects(
   objects: readonly KubeObject[],
   compiled: CompiledTransforms,
 ): TransformedObjects {
-  const { keys, refused, warnings } = matchesOf(compiled.transforms, objects);
+  const { matches, warnings } = matchesOf(compiled.transforms, objects);
   const mentions = mentionFinder(compiled.namespaces.to);
   const outcomes = new Map<string, Transformed>();
   for (const object of objects) {
     const key = objectKey(object);
-    const applies = ({ name, match }: CompiledTransform) => {
-      const why = refused.get(name);
-      if (why !== undefined) return { refused: why };
-      return match === undefined || keys.get(name)?.has(key) === true;
-    };
-    outcomes.set(key, transformObject(object, compiled, { applies, mentions }));
+    const applies = ({ name }: CompiledTransform) => matches.get(name)?.(key) ?? true;
+    outcomes.set(key, transformObject(object, compiled, applies, mentions));
   }
   // Renamed namespaces can give several objects the same key in the recovery region.
   const { to, by } = compiled.namespaces;
@@ -274,22 +238,14 @@ function namespaceOf(key: string): string {
   return ref?.namespace ?? ref?.name ?? '';
 }
 
-interface Matches {
-  /** The keys of the matching objects, by transform name. Transforms without `match` match all and are omitted. */
-  readonly keys: ReadonlyMap<string, ReadonlySet<string>>;
-  /** By transform name, why its `match` could not be evaluated on all objects. */
-  readonly refused: ReadonlyMap<string, string>;
-  /** Reports each `match` that fails on every object, for example because of a misspelled field. */
-  readonly warnings: readonly string[];
-}
-
 /**
  * Evaluates the `match` expression of each transform. All objects are evaluated together and untransformed, so the
  * result does not depend on other transforms or on the order of objects, and the total cost can be limited.
+ * @returns by transform name, a test for an object's key. The warnings report each `match` that fails on every
+ * object, for example because of a misspelled field.
  */
-function matchesOf(transforms: readonly CompiledTransform[], objects: readonly KubeObject[]): Matches {
-  const keys = new Map<string, ReadonlySet<string>>();
-  const refused = new Map<string, string>();
+function matchesOf(transforms: readonly CompiledTransform[], objects: readonly KubeObject[]) {
+  const matches = new Map<string, (key: string) => boolean | Refusal>();
   const warnings: string[] = [];
   const meter = new Meter(DEFAULT_BUDGET);
   const visible = objects.map((object) => ({ key: objectKey(object), object: withoutSecretData(object) }));
@@ -301,13 +257,15 @@ function matchesOf(transforms: readonly CompiledTransform[], objects: readonly K
       const matching = visible.filter(({ key, object }) =>
         trials.isTrue(key, { name: 'object', value: object }),
       );
-      keys.set(name, new Set(matching.map(({ key }) => key)));
+      const keys = new Set(matching.map(({ key }) => key));
+      matches.set(name, (key) => keys.has(key));
     } catch (error) {
       if (!(error instanceof OverBudgetError)) throw error;
-      refused.set(name, `its match takes ${error.message} on these objects: simplify the expression`);
+      const refused = `its match takes ${error.message} on these objects: simplify the expression`;
+      matches.set(name, () => ({ refused }));
     }
     if (trials.alwaysFailed !== undefined)
       warnings.push(`transform ${name}: its match fails on every object: ${trials.alwaysFailed.message}`);
   }
-  return { keys, refused, warnings };
+  return { matches, warnings };
 }

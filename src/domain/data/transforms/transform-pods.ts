@@ -1,4 +1,5 @@
 /** Keeps the recorded Pods of an object from contradicting the transforms of that object. Pure. */
+
 import { isDeepStrictEqual } from 'node:util';
 import { at, fieldsAt, isFields, pick } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
@@ -6,6 +7,7 @@ import { isCustomResource } from '../../objects/kinds.ts';
 import { containersOf, podTemplatesOf } from '../../objects/pod-template.ts';
 import { type PodGroup, wantedPodsOf } from '../../objects/point-format/pod-record.ts';
 import type { CompiledTransforms } from './compile.ts';
+import { mentionFinder } from './mentions.ts';
 import { type Transformed, transformObject } from './transform-object.ts';
 
 const CONSTRAINTS = ['nodeSelector', 'tolerations', 'affinity', 'topologySpreadConstraints'];
@@ -78,7 +80,7 @@ function mapPods(
   return pods.map((group) => {
     const metadata = { name: before.metadata.name, namespace: group.namespace };
     const pod = { apiVersion: 'v1', kind: 'Pod', metadata, spec: group.spec };
-    const outcome = transformObject(pod, mappings, { applies: () => true, mentions: () => [] });
+    const outcome = transformObject(pod, mappings, () => true, mentionFinder(new Map()));
     const mapped = outcome.kind === 'transformed' ? outcome.object : pod;
     return {
       ...group,

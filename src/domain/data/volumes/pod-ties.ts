@@ -1,7 +1,9 @@
 /** Derives from a point's Pods which nodes a PVC's volume must suit, and how it is tied to other volumes. Pure. */
+
 import { arrayAt, type Fields, fieldsAt, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { indexBy } from '../../base/alike.ts';
+import { reachable } from '../../graph/ordering/topology.ts';
 import { type Labels, matches, selectorAt } from '../../objects/labels.ts';
 import { HOST_LABEL, ZONE_LABEL } from '../../objects/nodes.ts';
 import { claimNamesOf, podTemplatesOf } from '../../objects/pod-template.ts';
@@ -107,13 +109,8 @@ const affinityLinks = (pods: readonly Pod[]): readonly Link[] =>
 
 /** The Pods that must be in the same domain of a topology key as `start`, which is the first. */
 function linkedTo(start: Pod, key: string, links: readonly Link[]): readonly Pod[] {
-  const found = new Set([start]);
-  // Iteration also visits the Pods that the loop adds.
-  for (const pod of found)
-    for (const link of links)
-      if ((link.key === key || link.key === HOST_LABEL) && link.pods.includes(pod))
-        for (const other of link.pods) found.add(other);
-  return [...found];
+  const binding = links.filter((link) => link.key === key || link.key === HOST_LABEL);
+  return [...reachable([start], (pod) => binding.flatMap(({ pods }) => (pods.includes(pod) ? pods : [])))];
 }
 
 type Rule = Omit<Tie, 'claim'>;

@@ -5,15 +5,7 @@
 
 import { type KubeObject, parseRefKey } from '../../../api/object.ts';
 import type { VolumeStatus, VolumesSpec } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
-import {
-  formatDuration,
-  fromRfc3339,
-  type Instant,
-  type Millis,
-  millis,
-  minutes,
-  parseDuration,
-} from '../../base/time.ts';
+import { formatDuration, fromRfc3339, type Millis, millis, minutes, parseDuration } from '../../base/time.ts';
 import { commonLabels, type Labels, matches } from '../../objects/labels.ts';
 import type { PointManifest, PointVolume } from '../../objects/point-format/point.ts';
 import { driverProperties } from './drivers.ts';
@@ -76,9 +68,6 @@ export function groupLabels(
 /** Timestamps may differ by the clock's resolution even within one group snapshot. */
 const SAME_INSTANT_MS = 1;
 
-const instantsOf = (volumes: readonly PointVolume[]): readonly Instant[] =>
-  volumes.flatMap(({ instant: text }) => (text === undefined ? [] : (fromRfc3339(text) ?? [])));
-
 /**
  * Returns a warning for each unit whose PVCs were captured at different times, because an application that writes
  * to several of them may find them inconsistent. A shared PVC counts for every unit that uses it, but units with the same
@@ -115,7 +104,7 @@ function areOrderedMembers(volumes: readonly PointVolume[]): boolean {
 }
 
 function describe(unit: string, used: readonly PointVolume[]): string | undefined {
-  const instants = instantsOf(used);
+  const instants = used.flatMap(({ instant }) => fromRfc3339(instant) ?? []);
   if (instants.length < 2 || areOrderedMembers(used)) return undefined;
   const skew = Math.max(...instants) - Math.min(...instants);
   if (skew <= SAME_INSTANT_MS) return undefined;

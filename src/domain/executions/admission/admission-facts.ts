@@ -1,4 +1,5 @@
 /** Builds the input of the admission rules from API objects, for the operator and its clients. Pure. */
+
 import type { DRExecutionSpec } from '../../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { OwnershipStatus } from '../../../api/v1alpha1/dr-scenario-ownership.ts';
@@ -7,6 +8,7 @@ import type { SetAsideVolume, VolumeStatus } from '../../../api/v1alpha1/dr-scen
 import type { RegionHealthSpec, RegionHealthStatus } from '../../../api/v1alpha1/region-health.ts';
 import { findCondition } from '../../base/conditions.ts';
 import { fromRfc3339, type Instant } from '../../base/time.ts';
+import { unconfirmedDeletion } from '../../data/points/source-losses.ts';
 import { summarizePvcData } from '../../data/volumes/data-at-risk.ts';
 import { nameOfData } from '../../data/volumes/uncopied-data.ts';
 import type { RegionAccess } from '../../records/access/grant.ts';
@@ -20,10 +22,9 @@ import { type Executed, placementAfter } from '../fencing/placement.ts';
 import { describeAttempt } from '../fencing/state.ts';
 import { outageIn } from '../health/observed-outage.ts';
 import { isUnused, type RegionFacts } from '../health/region-facts.ts';
-import { lastMove } from '../last-move.ts';
-import { unconfirmedDeletion } from '../protection/unconfirmed-deletion.ts';
+import type { EndedMove } from '../last-move.ts';
+import { lastEndedMove, lastMove } from '../last-move.ts';
 import { type Choice, choosePoint, type FoundPoint, type PointFacts } from './choose-point.ts';
-import { type EndedMove, lastEndedMove } from './failover-cooldown.ts';
 import { moveObstacleOf } from './move-obstacle.ts';
 import { pointToResumeWith, type Unfinished, unfinishedOf } from './resume.ts';
 import type { Violation } from './violation.ts';

@@ -10,6 +10,7 @@ import { firstFew } from '../../base/first-few.ts';
 import { formatDuration } from '../../base/time.ts';
 import { failoverPointUpTo } from '../../data/points/last-good-data.ts';
 import { currentAsOf } from '../../data/points/point-age.ts';
+import { describePointChoice, describeUnconfirmedDeletion } from '../../data/points/source-losses.ts';
 import { describeLagging } from '../../data/replicators/lag.ts';
 import {
   describeOlderPoint,
@@ -22,13 +23,12 @@ import { ownershipDenial, withRemedy } from '../../records/scenario/ownership-st
 import { describeAbsent, describeWrongCluster } from '../health/cluster-identity.ts';
 import { servedUntil } from '../health/observed-outage.ts';
 import { canTakeOver } from '../health/region-facts.ts';
+import { tooSoonAfter } from '../last-move.ts';
 import { olderCopyTimes } from '../protection/copies.ts';
 import { allowedDataLoss, type Copies, lossOf, millisOf } from '../protection/loss.ts';
-import { describePointChoice, describeUnconfirmedDeletion } from '../protection/unconfirmed-deletion.ts';
 import type { AdmissionCase } from './admission-facts.ts';
 import type { PointFacts } from './choose-point.ts';
 import { refusalOfEmpty } from './empty-volumes.ts';
-import { tooSoonAfter } from './failover-cooldown.ts';
 import { describeSlowCapture } from './move-obstacle.ts';
 import type { Violation } from './violation.ts';
 

@@ -4,7 +4,7 @@
  * verification failed, and the source may no longer exist to verify them. A manual execution may use such a point.
  * An automatic failover never does. Pure.
  */
-import type { StoreSpec } from '../../../api/v1alpha1/dr-scenario-store.ts';
+import type { PointStatus } from '../../../api/v1alpha1/dr-scenario-points.ts';
 import { firstFew } from '../../base/first-few.ts';
 import { instant, toRfc3339 } from '../../base/time.ts';
 import {
@@ -17,24 +17,11 @@ import {
 import { newestFirst } from '../../data/points/point-order.ts';
 
 /** A recovery point as the scenario's status lists it. */
-export interface PointFacts {
-  readonly name: string;
-  /** Orders the points. Absent for a backup that Velero created on its own. */
-  readonly sequence?: number | undefined;
-  /** The time of the capture, in RFC 3339. */
-  readonly capturedAt: string;
-  /** When the source was last confirmed to match this point, in RFC 3339. */
-  readonly confirmedAt?: string | undefined;
-  readonly verifiedAt?: string | undefined;
-  readonly damage?: string | undefined;
-  readonly historyOnly?: true | undefined;
-  readonly sourceRegion?: string | undefined;
-  readonly digest: string;
-  /** The only region that can read the volume data. Absent if there is no data that is bound to a region. */
-  readonly dataRegion?: string | undefined;
-  /** The point's store, if it differs from the store in the accepted spec. */
-  readonly store?: StoreSpec | undefined;
-}
+export type PointFacts = Pick<
+  PointStatus,
+  'name' | 'sequence' | 'capturedAt' | 'confirmedAt' | 'digest' | 'dataRegion'
+> &
+  Pick<PointStatus, 'verifiedAt' | 'damage' | 'historyOnly' | 'sourceRegion' | 'store'>;
 
 /** A recovery point that was found by listing the store in the accepted spec. */
 export interface FoundPoint

@@ -2,12 +2,12 @@
  * Reinterprets a lack of nodes for a region that declares an autoscaler. The nodes that it would add are unknown, so
  * only the total requests are compared with the declared limits.
  */
+
 import type { Autoscaling } from '../../../api/v1alpha1/region-health.ts';
 import { firstFew } from '../../base/first-few.ts';
 import { type Amounts, amountsAt, formatAmount, plus, times } from '../../base/quantity.ts';
 import { type Millis, millis } from '../../base/time.ts';
-import type { MissingDependency } from '../../data/platform/missing-dependency.ts';
-import type { Finding } from '../../records/scenario/feasibility-finding.ts';
+import type { Finding, MissingDependency } from '../../records/scenario/feasibility-finding.ts';
 import { capacityFindings, type NodeCapacity } from './capacity.ts';
 import type { Demand } from './capacity-demand.ts';
 import type { Estimate, Forecast } from './forecast.ts';

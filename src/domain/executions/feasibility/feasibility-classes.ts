@@ -2,8 +2,11 @@
  * Finds the cluster-scoped classes (StorageClass, IngressClass and so on) that an object refers to. The API server
  * accepts an object whose class does not exist, and the object then never works, so a dry run does not detect this.
  */
-import { arrayAt, fieldsAt, textAt } from '../../../api/fields.ts';
+
+import { textAt } from '../../../api/fields.ts';
 import type { KubeObject, ObjectRef } from '../../../api/object.ts';
+import { claimTemplatesOf, ephemeralClaimsOf } from '../../graph/infer/storage.ts';
+import type { ValueAt } from '../../objects/field-path.ts';
 import { kindOf } from '../../objects/kinds.ts';
 import { type PodTemplate, podTemplatesOf } from '../../objects/pod-template.ts';
 import type { PodGroup } from '../../objects/point-format/pod-record.ts';
@@ -24,7 +27,7 @@ const GATEWAY = { group: 'gateway.networking.k8s.io', kind: 'GatewayClass' };
 export function classesOf(object: KubeObject, pods: readonly PodGroup[] = []): readonly NeededClass[] {
   switch (kindOf(object)) {
     case 'PersistentVolumeClaim':
-      return classOfPvc(object);
+      return classOfPvc({ value: object, path: '' });
     case 'Ingress.networking.k8s.io':
       return named(INGRESS, textAt(object, 'spec', 'ingressClassName'), 'spec.ingressClassName');
     case 'Gateway.gateway.networking.k8s.io':
@@ -32,7 +35,7 @@ export function classesOf(object: KubeObject, pods: readonly PodGroup[] = []): r
     default:
       return [
         ...podTemplatesOf(object).flatMap(podClasses),
-        ...pvcTemplateClasses(object),
+        ...claimTemplatesOf(object).flatMap(classOfPvc),
         ...recordedClasses(object, pods),
       ];
   }
@@ -48,31 +51,16 @@ function recordedClasses(object: KubeObject, pods: readonly PodGroup[]): readonl
 const named = (type: typeof STORAGE, name: string | undefined, field: string): readonly NeededClass[] =>
   name ? [{ kind: 'named', ref: { ...type, name }, field }] : [];
 
-/**
- * A PVC that is bound to a named volume, or whose class is `''`, needs no class.
- * @param path the field path of the PVC or PVC template, with a trailing dot
- */
-function classOfPvc(pvc: unknown, path = ''): readonly NeededClass[] {
+/** A PVC that is bound to a named volume, or whose class is `''`, needs no class. */
+function classOfPvc({ value: pvc, path }: ValueAt): readonly NeededClass[] {
   const requested = storageClassOf(pvc);
-  if (requested !== undefined) return named(STORAGE, requested.name, `${path}${requested.field}`);
-  const field = `${path}spec.storageClassName`;
+  const field = `${path && `${path}.`}${requested?.field ?? 'spec.storageClassName'}`;
+  if (requested !== undefined) return named(STORAGE, requested.name, field);
   return textAt(pvc, 'spec', 'volumeName') === undefined ? [{ kind: 'default-storage', field }] : [];
 }
 
-function pvcTemplateClasses(object: KubeObject): readonly NeededClass[] {
-  return arrayAt(object, 'spec', 'volumeClaimTemplates').flatMap((template, index) =>
-    classOfPvc(template, `spec.volumeClaimTemplates[${index}].`),
-  );
-}
-
-function podClasses({ spec, path }: PodTemplate): readonly NeededClass[] {
-  const volumes = arrayAt(spec, 'volumes').flatMap((volume, index) => {
-    const pvc = fieldsAt(volume, 'ephemeral', 'volumeClaimTemplate');
-    return pvc ? classOfPvc(pvc, `${path}.volumes[${index}].ephemeral.volumeClaimTemplate.`) : [];
-  });
-  return [
-    ...named(PRIORITY, textAt(spec, 'priorityClassName'), `${path}.priorityClassName`),
-    ...named(RUNTIME, textAt(spec, 'runtimeClassName'), `${path}.runtimeClassName`),
-    ...volumes,
-  ];
-}
+const podClasses = (template: PodTemplate): readonly NeededClass[] => [
+  ...named(PRIORITY, textAt(template.spec, 'priorityClassName'), `${template.path}.priorityClassName`),
+  ...named(RUNTIME, textAt(template.spec, 'runtimeClassName'), `${template.path}.runtimeClassName`),
+  ...ephemeralClaimsOf(template).flatMap(classOfPvc),
+];

@@ -1,5 +1,7 @@
 /** Relates findings to the plan of a recovery: whether there can be one, and which of its units each finding blocks. */
+
 import { firstFew } from '../../base/first-few.ts';
+import { reachable } from '../../graph/ordering/topology.ts';
 import type { PointManifest } from '../../objects/point-format/point.ts';
 import { type ConflictingPoint, conflictsOf } from '../../records/journal/conflicts.ts';
 import type { Finding } from '../../records/scenario/feasibility-finding.ts';
@@ -16,14 +18,13 @@ const MAX_LISTED_UNITS = 5;
 /** @param region name of the recovery region */
 export function withUnits(findings: readonly Finding[], point: Point, region: string): readonly Finding[] {
   const dependents = Map.groupBy(point.manifest.edges, ({ to }) => to);
+  const dependentsOf = (unit: string) => dependents.get(unit)?.map(({ from }) => from);
   return findings.map((finding, index) => {
     if (index >= MAX_DETAILED_FINDINGS) return finding;
     const { object: key, message, isForeign } = finding;
     const kind = isForeign === true ? 'foreign' : 'refused';
     const { failed, held } = conflictsOf([{ kind, key, message }], point, region);
-    const blocked = new Set([...failed.keys(), ...held.keys()]);
-    // Iterating a Set also visits the entries added during the loop, which gives the transitive closure.
-    for (const unit of blocked) for (const { from } of dependents.get(unit) ?? []) blocked.add(from);
+    const blocked = reachable([...failed.keys(), ...held.keys()], dependentsOf);
     if (blocked.size === 0) return finding;
     const units = firstFew([...blocked], MAX_LISTED_UNITS);
     return { ...finding, message: `${message}; this blocks recovery of ${units}` };

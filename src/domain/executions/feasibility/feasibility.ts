@@ -3,16 +3,18 @@
  * result of the dry run in the recovery cluster. Messages include the numbers, so that users can pick a workable value.
  */
 
-import { type FindingReason, findingReason } from '../../../api/v1alpha1/dr-scenario-feasibility.ts';
+import { findingReason } from '../../../api/v1alpha1/dr-scenario-feasibility.ts';
+import type { DRScenarioReason } from '../../../api/v1alpha1/reasons/dr-scenario.ts';
 import { counted, firstFew, firstLines } from '../../base/first-few.ts';
 import { sumOf } from '../../base/quantity.ts';
 import { formatDuration, type Millis, millis, nearestRank, seconds, toSeconds } from '../../base/time.ts';
-import { type MissingDependency } from '../../data/platform/missing-dependency.ts';
 import type { SnapshotLimit } from '../../data/volumes/snapshots.ts';
+import type { MissingDependency } from '../../records/scenario/feasibility-finding.ts';
 import { describeFinding, type Finding } from '../../records/scenario/feasibility-finding.ts';
 import { shortestRpo } from '../protection/capture-schedule.ts';
 import type { Samples } from './durations.ts';
-import type { Basis, Estimate, Forecast, Leg } from './forecast.ts';
+import type { Basis, Estimate, Forecast } from './forecast.ts';
+import { lengthOf } from './forecast.ts';
 import { describeVolumeRpo, type VolumeRpo } from './volume-rpo.ts';
 
 /** The result of the server-side dry run in the recovery cluster. */
@@ -68,13 +70,7 @@ export interface FeasibilityFacts {
 
 export interface Feasibility {
   readonly status: 'True' | 'False' | 'Unknown';
-  readonly reason:
-    | 'Feasible'
-    | 'NotRehearsed'
-    | 'CapacityUnknown'
-    | 'MostObjectsUnchecked'
-    | 'AdmissionUnknown'
-    | FindingReason;
+  readonly reason: DRScenarioReason;
   readonly message: string;
   /** The most serious finding comes first. */
   readonly findings: readonly Finding[];
@@ -184,17 +180,16 @@ export function rtoFindings(rto: Millis, forecast: Forecast | undefined): readon
 
 function measuredPart({ path, queueing }: Estimate): number {
   const measured = path.filter(({ basis }) => basis !== 'prior');
-  return measured.reduce((sum, { apply, wait }) => sum + apply + wait, measured.length > 0 ? queueing : 0);
+  return measured.length === 0 ? 0 : sumOf(measured, lengthOf) + queueing;
 }
 
 /** Names the three slowest legs of an estimate. */
 export function describeSlowestSteps({ path, queueing }: Estimate): string {
-  const length = ({ apply, wait }: Leg): number => apply + wait;
   const legs = path
-    .filter((leg) => length(leg) > 0)
-    .toSorted((a, b) => length(b) - length(a))
+    .filter((leg) => lengthOf(leg) > 0)
+    .toSorted((a, b) => lengthOf(b) - lengthOf(a))
     .slice(0, 3)
-    .map((leg) => `${leg.step} ${formatDuration(millis(length(leg)))}`);
+    .map((leg) => `${leg.step} ${formatDuration(millis(lengthOf(leg)))}`);
   const busy = queueing > 0 ? [`units waiting to be applied ${formatDuration(queueing)}`] : [];
   return [...legs, ...busy].join(', ');
 }

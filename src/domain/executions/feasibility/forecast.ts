@@ -154,7 +154,7 @@ function waiting(step: string, samples: Samples, prior: Prior, quantile: Quantil
   return { step, apply: millis(0), wait: expected(samples, prior, quantile), basis: basisOf(samples) };
 }
 
-const lengthOf = ({ apply, wait }: Leg): number => apply + wait;
+export const lengthOf = ({ apply, wait }: Leg): number => apply + wait;
 
 /** Uses the median for every unit, because slow and fast units average out over many of them. */
 function applyingAll({ units, durations }: ForecastInput): number {

@@ -23,30 +23,20 @@ export interface RegionNodes {
  * form one zone named after the region. Only the Ready condition counts: cordoning is maintenance, not failure.
  */
 export function nodesOfRegion(nodes: readonly KubeObject[], region: string): RegionNodes {
-  const regions = nodes.map((node) => labelOf(node, REGION_LABEL));
-  const named = regions.filter((name) => name !== undefined);
-  const unnamedBelong = named.length * 2 < nodes.length;
-  const zones = new Map<string, { ready: number; total: number }>();
-  let othersReady = false;
-  for (const [index, node] of nodes.entries()) {
-    const ready = isReady(node);
-    const name = regions[index];
-    if (name === undefined ? !unnamedBelong : name !== region) {
-      othersReady ||= ready;
-      continue;
-    }
-    const zone = labelOf(node, ZONE_LABEL) ?? region;
-    const count = zones.get(zone) ?? { ready: 0, total: 0 };
-    zones.set(zone, { ready: count.ready + (ready ? 1 : 0), total: count.total + 1 });
-  }
-  return { zones, regionsSeen: [...new Set(named)].toSorted(), othersReady };
+  const named = nodes.flatMap((node) => labelOf(node, REGION_LABEL) ?? []);
+  const ofUnnamed = named.length * 2 < nodes.length ? region : undefined;
+  const belongs = (node: KubeObject): boolean => (labelOf(node, REGION_LABEL) ?? ofUnnamed) === region;
+  const zones = Map.groupBy(nodes.filter(belongs), (node) => labelOf(node, ZONE_LABEL) ?? region);
+  const count = (all: readonly KubeObject[]) => ({ ready: all.filter(isReady).length, total: all.length });
+  return {
+    zones: new Map([...zones].map(([zone, all]) => [zone, count(all)])),
+    regionsSeen: [...new Set(named)].toSorted(),
+    othersReady: nodes.some((node) => !belongs(node) && isReady(node)),
+  };
 }
 
 /** An empty label value is treated as absent. */
-function labelOf(node: KubeObject, label: string): string | undefined {
-  const value = node.metadata.labels?.[label];
-  return value === '' ? undefined : value;
-}
+const labelOf = ({ metadata }: KubeObject, label: string) => metadata.labels?.[label] || undefined;
 
 /** Managed clusters leave the Pods of their own add-ons pending while they have no nodes. */
 const SYSTEM_NAMESPACE = /^(kube|gke|gmp|openshift)-|^antipode-data$/;

@@ -186,21 +186,18 @@ export interface Tenancy {
 }
 
 export function tenancyOf(region: string, scenarios: readonly KubeObject[]): Tenancy {
-  const all = scenarios.map(storedScenario).map(({ metadata, status }) => ({
-    name: `${metadata.namespace}/${metadata.name}`,
-    isFenced: status?.gates?.some(
-      (fence) => fence.region === region && fence.state !== undefined && fence.state !== 'Open',
-    ),
+  const fenced: string[] = [];
+  const active: string[] = [];
+  for (const { metadata, status } of scenarios.map(storedScenario)) {
+    const isFenced = status?.gates?.some((one) => one.region === region && (one.state ?? 'Open') !== 'Open');
     // An add-on that both regions have stays behind when the applications move.
-    isActive: status?.activeRegion === region && !isProvided({ status }),
+    const isActive = status?.activeRegion === region && !isProvided({ status });
     // A planned move fences its source before the scenario's status shows it.
-    isMoving: isMovePhase(status?.phase) && status?.lastExecution?.kind !== 'Failover',
-  }));
-  const isStopped = ({ isFenced, isActive, isMoving }: (typeof all)[number]): boolean =>
-    isFenced === true || (isActive && isMoving);
-  const fenced = all.filter(isStopped);
-  const active = all.filter((scenario) => scenario.isActive && !isStopped(scenario));
-  return { fenced: fenced.map(({ name }) => name), active: active.map(({ name }) => name) };
+    const isMoving = isMovePhase(status?.phase) && status?.lastExecution?.kind !== 'Failover';
+    if (isFenced === true || (isActive && isMoving)) fenced.push(`${metadata.namespace}/${metadata.name}`);
+    else if (isActive) active.push(`${metadata.namespace}/${metadata.name}`);
+  }
+  return { fenced, active };
 }
 
 /** @param scenario the scenario that the probe names, if any */

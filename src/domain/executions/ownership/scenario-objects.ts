@@ -2,9 +2,11 @@
  * The one definition of a scenario's objects: those in its namespaces, and the cluster-scoped ones that
  * `resources.include` selects. Other objects of a recovery point are dependencies, which it shares with others. Pure.
  */
+
 import { arrayAt, textAt } from '../../../api/fields.ts';
 import { type KubeObject, type ObjectRef, parseRefKey } from '../../../api/object.ts';
 import { aggregationSelectors } from '../../graph/infer/access.ts';
+import { reachable } from '../../graph/ordering/topology.ts';
 import { isInfrastructureKind } from '../../graph/selection/cluster-components.ts';
 import { isSystemPermission } from '../../graph/selection/cluster-supplied.ts';
 import { patternMatcher } from '../../graph/selection/exclusion.ts';
@@ -116,11 +118,9 @@ export const isClusterRole = (object: KubeObject): boolean => kindOf(object) ===
 
 /** The bindings that grant a ClusterRole, directly or through the roles that aggregate it. */
 function bindingsOf(role: KubeObject, access: readonly KubeObject[]): readonly KubeObject[] {
-  const reached = new Map([[role.metadata.name, role]]);
-  for (const { metadata } of reached.values())
-    for (const other of access)
-      if (aggregationSelectors(other).some((selector) => matches(selector, metadata.labels ?? {})))
-        reached.set(other.metadata.name, other);
+  const aggregating = ({ metadata: { labels = {} } }: KubeObject) =>
+    access.filter((other) => aggregationSelectors(other).some((selector) => matches(selector, labels)));
+  const reached = new Set([...reachable([role], aggregating)].map(({ metadata }) => metadata.name));
   return access.filter(
     (one) =>
       textAt(one, 'roleRef', 'kind') === role.kind && reached.has(textAt(one, 'roleRef', 'name') ?? ''),

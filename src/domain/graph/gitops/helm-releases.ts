@@ -1,10 +1,11 @@
 /** Finds the Helm releases of an application. `helm upgrade` works after a failover only if their records came along. Pure. */
 
-import { arrayAt, at, numberAt, textAt } from '../../../api/fields.ts';
+import { at, numberAt, textAt } from '../../../api/fields.ts';
 import { groupOf, type KubeObject, objectKey } from '../../../api/object.ts';
 import { RECOVERY_POINT_ANNOTATION } from '../../../api/ownership.ts';
 import { isCustomResource, kindName, kindOf } from '../../objects/kinds.ts';
 import { WORKLOAD_KINDS } from '../../objects/pod-template.ts';
+import { fieldManagersOf } from './field-managers.ts';
 import { describeTracker, helmReleaseOf, isHelmRecord, trackerOf } from './tracking.ts';
 
 /** A shared Secret or CRD of another release does not make that release part of the application. */
@@ -71,9 +72,7 @@ export function staleRecords(
 /** A restored record gets the field managers that it had in the source, so those alone do not show its writer. */
 export const isWrittenByFlux = (record: KubeObject): boolean =>
   record.metadata.annotations?.[RECOVERY_POINT_ANNOTATION] === undefined &&
-  arrayAt(record, 'metadata', 'managedFields').some(
-    (entry) => textAt(entry, 'manager') === 'helm-controller',
-  );
+  fieldManagersOf(record).includes('helm-controller');
 
 /**
  * Whether applying a document of a rendered chart would take replicas from a restored object, or suspend it.

@@ -1,4 +1,5 @@
 /** RBAC rules: a binding depends on its role and its subjects, and a ServiceAccount on its Secrets. */
+
 import { arrayAt, at, textAt, textsAt } from '../../../api/fields.ts';
 import { type KubeObject, mainOwnerOf, refKey } from '../../../api/object.ts';
 import {
@@ -9,6 +10,7 @@ import {
 } from '../../objects/inventory.ts';
 import { BINDING_KINDS, isCustom, kindOf } from '../../objects/kinds.ts';
 import { LabelIndex, type LabelSelector, selectorAt } from '../../objects/labels.ts';
+import { reachable } from '../ordering/topology.ts';
 import { ACCOUNT_ANNOTATION, isAccountToken, tokenServiceAccountOf } from '../selection/account-token.ts';
 import type { ObjectEdge } from '../types.ts';
 import {
@@ -37,20 +39,17 @@ export const accessRules: readonly Rule[] = [
   defineRule('aggregated-role', [`ClusterRole.${RBAC}`], {
     description:
       'An aggregated ClusterRole has the permissions of the ClusterRoles that it selects by label.',
-    inspects: 'others',
-    find: aggregated,
+    findAmong: aggregated,
   }),
   defineRule('role-definition', [`ClusterRole.${RBAC}`, `Role.${RBAC}`], {
     // `crdEdges` has the order, because only a role that is bound to a ServiceAccount has to wait.
     only: 'search',
     description: 'A role that allows watching a custom kind needs its CRD, even if no such resource exists.',
-    inspects: 'others',
-    find: watchedCrds,
+    findAmong: watchedCrds,
   }),
   defineRule('account-secret', ['ServiceAccount'], {
     description: 'A ServiceAccount may mount a Secret.',
-    inspects: 'others',
-    find: (account, inventory) => accountSecrets(account, 'secrets', inventory),
+    findAmong: (account, inventory) => accountSecrets(account, 'secrets', inventory),
   }),
   defineRule('token-account', ['Secret'], {
     description: 'The cluster deletes a token Secret whose ServiceAccount does not exist.',
@@ -58,8 +57,7 @@ export const accessRules: readonly Rule[] = [
   }),
   defineRule('account-image-pull-secret', ['ServiceAccount'], {
     description: 'Pods of a ServiceAccount pull their images with the credentials in a Secret.',
-    inspects: 'others',
-    find: (account, inventory) => accountSecrets(account, 'imagePullSecrets', inventory),
+    findAmong: (account, inventory) => accountSecrets(account, 'imagePullSecrets', inventory),
   }),
 ];
 
@@ -105,10 +103,9 @@ export function crdEdges(inventory: Inventory): readonly ObjectEdge[] {
   if (crds.length === 0) return [];
   return [...objects].flatMap(([from, binding]) => {
     if (granteesOf(binding).length === 0) return [];
-    const roles = new Set(roleOf(binding).flatMap(({ to }) => objects.get(refKey(to)) ?? []));
-    // Iteration also visits the roles that the loop adds.
-    for (const role of roles)
-      for (const { to } of aggregated(role, inventory)) roles.add(objects.get(refKey(to)) ?? role);
+    const among = (found: readonly FoundReference[]) =>
+      found.flatMap(({ to }) => objects.get(refKey(to)) ?? []);
+    const roles = reachable(among(roleOf(binding)), (role) => among(aggregated(role, inventory)));
     // Every cluster has this role, so no recovery point does.
     const isAdmin = textAt(binding, 'roleRef', 'name') === 'cluster-admin';
     const watched = new Set(

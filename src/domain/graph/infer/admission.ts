@@ -3,6 +3,7 @@
  * waits for its backend (extension.ts). This runs after the other rules because it needs their edges: the
  * backend's own dependencies must not wait for the webhook, or the two would deadlock.
  */
+
 import { arrayAt, textAt } from '../../../api/fields.ts';
 import { groupOf, type KubeObject } from '../../../api/object.ts';
 import { compareText } from '../../base/sorting.ts';
@@ -11,6 +12,7 @@ import { definedKinds, pluralOf } from '../../objects/kind-names.ts';
 import { kindOf } from '../../objects/kinds.ts';
 import { type LabelSelector, type Labels, matches, selectorAt } from '../../objects/labels.ts';
 import { podTemplatesOf } from '../../objects/pod-template.ts';
+import { reachable } from '../ordering/topology.ts';
 import type { ObjectEdge } from '../types.ts';
 import { WEBHOOK_KINDS, WEBHOOK_RULE } from './extension.ts';
 import type { RuleDescription } from './rule.ts';
@@ -37,9 +39,7 @@ export function admissionEdges(inventory: Inventory, edges: readonly ObjectEdge[
   );
   return configurations.flatMap(([to, configuration]) => {
     const backend = (needs.get(to) ?? []).filter(({ rule }) => rule === WEBHOOK_RULE).map((edge) => edge.to);
-    const exempt = new Set([to]);
-    // Iteration also visits the dependencies that the loop adds.
-    for (const key of exempt) for (const edge of needs.get(key) ?? []) exempt.add(edge.to);
+    const exempt = reachable([to], (key) => needs.get(key)?.map((edge) => edge.to));
     for (const key of backend) for (const { from } of attached.get(key) ?? []) exempt.add(from);
     const webhooks = webhooksOf(configuration);
     return [...inventory.objects].flatMap(([from, object]) => {

@@ -18,8 +18,7 @@ export const controllerKeyRule: Rule = defineRule('controller-key', ['Deployment
   certainty: 'likely',
   description:
     'A workload comes after the unowned Secrets in its namespace that are labelled with the name of a CRD, such as the keys of Sealed Secrets.',
-  inspects: 'others',
-  find: (workload, inventory) =>
+  findAmong: (workload, inventory) =>
     (keysByNamespace(inventory).get(workload.metadata.namespace) ?? []).flatMap(({ metadata: { name } }) =>
       inSameNamespace(workload, { kind: 'Secret', name }, 'metadata.namespace'),
     ),

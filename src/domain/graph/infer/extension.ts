@@ -24,6 +24,10 @@ export const WEBHOOK_KINDS: readonly string[] = [
   `ValidatingWebhookConfiguration.${ADMISSION}`,
   `MutatingWebhookConfiguration.${ADMISSION}`,
 ];
+const POLICY_BINDINGS = ['Validating', 'Mutating'].map(
+  (type) => `${type}AdmissionPolicyBinding.${ADMISSION}`,
+);
+
 /** The rule whose edges lead from a webhook configuration to its backend. */
 export const WEBHOOK_RULE = 'webhook-backend';
 
@@ -31,14 +35,12 @@ export const extensionRules: readonly Rule[] = [
   defineRule(WEBHOOK_RULE, WEBHOOK_KINDS, {
     protectedNamespacesOnly: true,
     description: 'A webhook is registered once the workloads behind its Service are ready.',
-    inspects: 'others',
-    find: servingBackends,
+    findAmong: servingBackends,
   }),
   defineRule('api-service-backend', ['APIService.apiregistration.k8s.io'], {
     protectedNamespacesOnly: true,
     description: 'An aggregated API is registered once the workloads behind its Service are ready.',
-    inspects: 'others',
-    find: servingBackends,
+    findAmong: servingBackends,
   }),
   // The CRD does not wait: its converter is usually the operator, which cannot start without the CRD.
   defineRule('conversion-service', [CRD_KIND], {
@@ -50,22 +52,13 @@ export const extensionRules: readonly Rule[] = [
   defineRule('conversion-webhook', [CUSTOM], {
     protectedNamespacesOnly: true,
     description: 'A custom resource can be applied once the conversion webhook of its kind is ready.',
-    inspects: 'others',
-    find: conversion,
+    findAmong: conversion,
   }),
-  {
-    name: 'admission-policy',
-    kinds: [`ValidatingAdmissionPolicyBinding.${ADMISSION}`, `MutatingAdmissionPolicyBinding.${ADMISSION}`],
-    certainty: 'certain',
+  defineRule('admission-policy', POLICY_BINDINGS, {
     description: 'A binding activates an admission policy.',
-    find: (binding) =>
-      clusterWide(
-        ADMISSION,
-        binding.kind.replace(/Binding$/, ''),
-        at(binding, 'spec', 'policyName'),
-        'spec.policyName',
-      ),
-  },
+    find: ({ kind, spec }) =>
+      clusterWide(ADMISSION, kind.replace(/Binding$/, ''), at(spec, 'policyName'), 'spec.policyName'),
+  }),
 ];
 
 const CLIENT_CONFIGS = new Map([

@@ -5,7 +5,6 @@
  */
 import { type KubeObject, type ObjectRef, objectKey, refKey } from '../../../api/object.ts';
 import type { Inventory } from '../../objects/inventory.ts';
-import type { Kind } from '../../objects/kind-names.ts';
 import { parseKindName } from '../../objects/kinds.ts';
 import { type PodTemplate, podTemplatesOf } from '../../objects/pod-template.ts';
 import { WEBHOOK_KINDS } from './extension.ts';
@@ -26,41 +25,34 @@ function settingRule(
   return defineRule(name, POD_KINDS, {
     certainty: 'likely',
     description: `${subject}, or whose value begins with one, names an object that the workload uses.`,
-    inspects: 'others',
-    find: (object, inventory) =>
+    findAmong: (object, inventory) =>
       podTemplatesOf(object).flatMap((template) =>
         settingsOf(object, template).flatMap((setting) => namedBy(setting, object, inventory)),
       ),
   });
 }
 
-const core = (kind: string): readonly Kind[] => [{ group: '', kind }];
-const apps = (kind: string): readonly Kind[] => [{ group: 'apps', kind }];
+/** Kind prefixes in kubectl's notation, such as `deployment/web`. */
+const PREFIXES: ReadonlyMap<string, readonly string[]> = new Map([
+  ['deployment', ['Deployment.apps']],
+  ['statefulset', ['StatefulSet.apps']],
+  ['daemonset', ['DaemonSet.apps']],
+  ['configmap', ['ConfigMap']],
+]);
 
 /** Maps the last word of an option name (ignoring separators and a trailing `name`) to the kinds that it implies. */
-const KINDS_BY_SUFFIX: readonly (readonly [string, readonly Kind[]])[] = [
-  ['configmap', core('ConfigMap')],
-  ['secret', core('Secret')],
+const KINDS_BY_SUFFIX: typeof PREFIXES = new Map([
+  ...PREFIXES,
+  ['secret', ['Secret']],
   // `--default-ssl-certificate=ns/tls`
-  ['certificate', core('Secret')],
-  ['deployment', apps('Deployment')],
-  ['statefulset', apps('StatefulSet')],
-  ['daemonset', apps('DaemonSet')],
-];
+  ['certificate', ['Secret']],
+]);
 
 /** These words are too generic on their own, and imply a kind only when followed by `name`. */
-const KINDS_BY_NAME_SUFFIX: readonly (readonly [string, readonly Kind[]])[] = [
-  ['service', core('Service')],
-  ['ds', apps('DaemonSet')],
-  ['webhook', WEBHOOK_KINDS.map(parseKindName)],
-];
-
-/** Kind prefixes in kubectl's notation, such as `deployment/web`. */
-const PREFIXES: ReadonlyMap<string, readonly Kind[]> = new Map([
-  ['deployment', apps('Deployment')],
-  ['statefulset', apps('StatefulSet')],
-  ['daemonset', apps('DaemonSet')],
-  ['configmap', core('ConfigMap')],
+const KINDS_BY_NAME_SUFFIX: typeof PREFIXES = new Map([
+  ['service', ['Service']],
+  ['ds', ['DaemonSet.apps']],
+  ['webhook', WEBHOOK_KINDS],
 ]);
 
 /** Matches a name with an optional namespace or kind prefix. */
@@ -77,7 +69,7 @@ function namedBy(
   const byPrefix = PREFIXES.get(prefix?.toLowerCase() ?? '');
   const kinds = byPrefix ?? kindsOfOption(name);
   const targetNamespace = byPrefix === undefined ? (prefix ?? namespace) : namespace;
-  return kinds.flatMap(({ group, kind }) => {
+  return kinds.map(parseKindName).flatMap(({ group, kind }) => {
     const isClusterWide = group === 'admissionregistration.k8s.io';
     const to = { group, kind, name: target, ...(isClusterWide ? {} : { namespace: targetNamespace }) };
     // Only known objects count. The value may be something else, even a password, and must not be sent in a query.
@@ -87,10 +79,10 @@ function namedBy(
   });
 }
 
-function kindsOfOption(name: string): readonly Kind[] {
+function kindsOfOption(name: string): readonly string[] {
   const words = name.toLowerCase().replaceAll(/[^a-z0-9]/g, '');
   const base = words.replace(/name$/, '');
-  const table = base === words ? KINDS_BY_SUFFIX : [...KINDS_BY_SUFFIX, ...KINDS_BY_NAME_SUFFIX];
+  const table = [...KINDS_BY_SUFFIX, ...(base === words ? [] : KINDS_BY_NAME_SUFFIX)];
   return table.find(([word]) => base.endsWith(word))?.[1] ?? [];
 }
 

@@ -33,14 +33,12 @@ export const networkRules: readonly Rule[] = [
   }),
   defineRule('external-name', ['Service'], {
     description: 'An ExternalName Service is another name for a Service of the same cluster.',
-    inspects: 'others',
-    find: externalName,
+    findAmong: externalName,
   }),
   // The endpoints come first, so that the Service has a backend by the time its dependants start.
   defineRule('service-endpoints', ['Service'], {
     description: 'A Service without a selector is backed by manually created Endpoints and EndpointSlices.',
-    inspects: 'others',
-    find: endpoints,
+    findAmong: endpoints,
   }),
   defineRule('ingress-class', [INGRESS], {
     description: 'An Ingress is served by the controller of its IngressClass.',
@@ -141,13 +139,11 @@ const certificates = namedAt('spec.servers[*].tls.credentialName', 'Secret');
 export const istioRules: readonly Rule[] = [
   defineRule('istio-destination', [VIRTUAL_SERVICE], {
     description: 'A VirtualService sends traffic to a Service.',
-    inspects: 'others',
-    find: (object, inventory) => hosts(object, inventory, DESTINATIONS),
+    findAmong: (object, inventory) => hosts(object, inventory, DESTINATIONS),
   }),
   defineRule('istio-ruled-host', [`DestinationRule.${GROUP}`], {
     description: 'A DestinationRule configures the traffic to a Service.',
-    inspects: 'others',
-    find: (object, inventory) => hosts(object, inventory, DESTINATION_RULE_HOST),
+    findAmong: (object, inventory) => hosts(object, inventory, DESTINATION_RULE_HOST),
   }),
   defineRule('istio-gateway', [VIRTUAL_SERVICE], {
     description: 'A VirtualService takes the traffic that arrives at a Gateway.',

@@ -2,6 +2,7 @@
  * Turns the tables in ../operators.ts into rules, and finds the custom resource that will produce a missing
  * object.
  */
+
 import { at, definedFields, textAt } from '../../../api/fields.ts';
 import { groupOf, type KubeObject, type ObjectRef, objectKey, refKey } from '../../../api/object.ts';
 import { parsePath, type ValueAt, valuesAt } from '../../objects/field-path.ts';
@@ -10,11 +11,11 @@ import type { Kind } from '../../objects/kind-names.ts';
 import { kindName, kindOf, parseKindName } from '../../objects/kinds.ts';
 import type { OperatorReference } from '../operators/reference.ts';
 import { CLUSTER_WIDE_KINDS, operatorProducts, operatorReferences } from '../operators.ts';
-import type { Rule } from './rule.ts';
+import type { InventoryRule } from './rule.ts';
 
-export const operatorRules: readonly Rule[] = operatorReferences.map(ruleOf);
+export const operatorRules: readonly InventoryRule[] = operatorReferences.map(ruleOf);
 
-function ruleOf(row: OperatorReference): Rule {
+function ruleOf(row: OperatorReference): InventoryRule {
   const path = parsePath(row.path);
   return {
     name: row.rule,
@@ -22,8 +23,7 @@ function ruleOf(row: OperatorReference): Rule {
     certainty: row.certainty ?? 'certain',
     description: row.description,
     ...definedFields({ protectedNamespacesOnly: row.protectedNamespacesOnly }),
-    inspects: 'others',
-    find: (object, inventory) =>
+    findAmong: (object, inventory) =>
       valuesAt(object, path).flatMap((found) => {
         const to = targetOf(row, found, object, inventory);
         if (to === undefined) return [];

@@ -19,8 +19,7 @@ const POLICY = 'NetworkPolicy.networking.k8s.io';
 export const podConstraintRules: readonly Rule[] = [
   defineRule('network-policy', POD_KINDS, {
     description: 'A NetworkPolicy isolates the pods that it selects, so it must exist before they start.',
-    inspects: 'others',
-    find: (object, inventory) =>
+    findAmong: (object, inventory) =>
       (policiesByWorkload(inventory).get(objectKey(object)) ?? []).map((policy) => ({
         to: refOf(policy),
         field: `spec.podSelector of ${objectKey(policy)}`,
@@ -52,8 +51,7 @@ function namespaceRule(
 ): Rule {
   return defineRule(name, POD_KINDS, {
     description,
-    inspects: 'others',
-    find: (object, inventory) => {
+    findAmong: (object, inventory) => {
       const constraints = objectsByPlace(inventory).get(placeOf(kind, object)) ?? [];
       if (constraints.length === 0 || podTemplatesOf(object).length === 0) return [];
       return constraints
@@ -91,8 +89,7 @@ const REQUIRED = 'requiredDuringSchedulingIgnoredDuringExecution';
 export const affinityRule: Rule = defineRule('pod-affinity', POD_KINDS, {
   certainty: 'likely',
   description: 'A pod with required affinity cannot be scheduled until the pods that it selects are running.',
-  inspects: 'others',
-  find: (object, inventory) =>
+  findAmong: (object, inventory) =>
     podTemplatesOf(object).flatMap((template) =>
       arrayAt(template.spec, 'affinity', 'podAffinity', REQUIRED).flatMap((term, index) => {
         const keys = affinityTargets(term, object.metadata.namespace, inventory);

@@ -158,8 +158,7 @@ export const podRules: readonly Rule[] = [
   defineRule('granted-by', POD_KINDS, {
     description:
       "A binding grants permissions to the pod's ServiceAccount. Without them, its first API calls fail.",
-    inspects: 'others',
-    find: (object, inventory) =>
+    findAmong: (object, inventory) =>
       podTemplatesOf(object).flatMap((template) => grants(object, template, inventory)),
   }),
   podRule('priority-class', priorityClass, 'A pod is rejected if its PriorityClass does not exist.'),

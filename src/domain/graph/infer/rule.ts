@@ -46,14 +46,12 @@ interface RuleParts extends RuleDescription {
 
 /** A rule that reads only the object itself, so its result can be cached for the lifetime of the object. */
 export interface ObjectRule extends RuleParts {
-  readonly inspects?: never;
   readonly find: (object: KubeObject) => readonly FoundReference[];
 }
 
 /** A rule that also reads other objects, so it is evaluated again whenever objects are added. */
 export interface InventoryRule extends RuleParts {
-  readonly inspects: 'others';
-  readonly find: (object: KubeObject, inventory: Inventory) => readonly FoundReference[];
+  readonly findAmong: (object: KubeObject, inventory: Inventory) => readonly FoundReference[];
 }
 
 export type Rule = ObjectRule | InventoryRule;

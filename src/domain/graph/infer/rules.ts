@@ -68,8 +68,8 @@ function tableOf(rules: readonly Rule[]): RuleTable {
         ({ kinds }) => kinds === 'all' || names.some((one) => kinds.includes(one)),
       );
       return {
-        own: applicable.filter((rule) => rule.inspects === undefined),
-        inventory: applicable.filter((rule) => rule.inspects === 'others'),
+        own: applicable.filter((rule) => 'find' in rule),
+        inventory: applicable.filter((rule) => 'findAmong' in rule),
       };
     });
 }

@@ -30,8 +30,7 @@ export const scalingRules: readonly Rule[] = [
   }),
   defineRule('disruption-budget', ['PodDisruptionBudget.policy'], {
     description: 'A PodDisruptionBudget comes after the workloads whose pods it protects.',
-    inspects: 'others',
-    find: (budget, inventory) => {
+    findAmong: (budget, inventory) => {
       const { namespace } = budget.metadata;
       const selector = selectorAt(budget, 'spec', 'selector');
       if (namespace === undefined || selector === undefined) return [];

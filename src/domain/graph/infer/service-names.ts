@@ -6,6 +6,7 @@
 import { arrayAt, at, fieldsAt, textAt } from '../../../api/fields.ts';
 import { type KubeObject, type ObjectRef, objectKey, refKey } from '../../../api/object.ts';
 import { uniqueBy } from '../../base/alike.ts';
+import { memoize } from '../../base/memoize.ts';
 import { buildInventory, type Inventory, perInventory } from '../../objects/inventory.ts';
 import { containersOf, type PodTemplate, podTemplatesOf } from '../../objects/pod-template.ts';
 import {
@@ -34,8 +35,7 @@ function callRule(name: string, subject: string, read: Reader): Rule {
   return defineRule(name, POD_KINDS, {
     certainty: 'likely',
     description: `${subject} names a Service, so the workload calls it and the workloads behind it.`,
-    inspects: 'others',
-    find: (object, inventory) => namesIn(object, inventory, read),
+    findAmong: (object, inventory) => namesIn(object, inventory, read),
   });
 }
 
@@ -65,7 +65,7 @@ export interface OutsideCall {
 /** Finds the Services in other namespaces that these objects may call, once for Pods and once for controllers. */
 export function outsideCalls(objects: readonly KubeObject[], own: readonly string[]): readonly OutsideCall[] {
   const inventory = buildInventory(objects);
-  const readers = [environment, commands, configuration(CONFIG_MAP), configuration(SECRET)];
+  const readers = [environment, commands, configuration('ConfigMap'), configuration('Secret')];
   const calls = objects.flatMap((object) => {
     const alias = hostOf((textAt(object, 'spec', 'externalName') ?? '').replace(/\.$/, ''));
     const mentions =
@@ -132,46 +132,18 @@ const commands: Reader = (object, template) =>
     return hosts.map((host) => ({ host, field }));
   });
 
-/** A kind that holds settings, and how a Pod refers to it. */
-interface SettingsKind {
-  readonly kind: string;
-  /** The volume type. With `Ref` and `KeyRef`, it is also the name of the environment sources. */
-  readonly source: string;
-  readonly nameInVolume: string;
-  readonly decode: (value: string) => string;
-}
-
-const CONFIG_MAP: SettingsKind = {
-  kind: 'ConfigMap',
-  source: 'configMap',
-  nameInVolume: 'name',
-  decode: (value) => value,
-};
-const SECRET: SettingsKind = {
-  kind: 'Secret',
-  source: 'secret',
-  nameInVolume: 'secretName',
-  decode: (value) => Buffer.from(value.slice(0, 2 * MAX_SCANNED_LENGTH), 'base64').toString(),
-};
+const decode = (kind: string, value: string): string =>
+  kind === 'Secret' ? Buffer.from(value.slice(0, 2 * MAX_SCANNED_LENGTH), 'base64').toString() : value;
 
 /** Caches the hosts in each entry, so that it is scanned once however many workloads use it. */
-const entryHosts = perInventory(() => new Map<string, ReadonlyMap<string, readonly Host[]>>());
-
-function hostsOfEntries(
-  key: string,
-  decode: SettingsKind['decode'],
-  inventory: Inventory,
-): ReadonlyMap<string, readonly Host[]> {
-  return entryHosts(inventory).getOrInsertComputed(key, () => {
-    const entries = Object.entries(fieldsAt(inventory.objects.get(key), 'data') ?? {});
-    return new Map(
-      entries.map(([name, value]) => [
-        name,
-        typeof value === 'string' ? hostsOfEntry(name, decode(value)) : [],
-      ]),
-    );
-  });
-}
+const entryHosts = perInventory(() =>
+  memoize(({ kind, data }: KubeObject) =>
+    Object.entries(fieldsAt(data) ?? {}).map(([item, value]) => ({
+      item,
+      hosts: typeof value === 'string' ? hostsOfEntry(item, decode(kind, value)) : [],
+    })),
+  ),
+);
 
 /** Scans a script like a command line, and any other entry as a setting and as a configuration file. */
 function hostsOfEntry(name: string, value: string): readonly Host[] {
@@ -189,24 +161,26 @@ const hostsOfFile = (text: string): readonly Host[] =>
     isHostSetting(name) ? (hostOf(value) ?? []) : [],
   );
 
-function configuration({ kind, source, nameInVolume, decode }: SettingsKind): Reader {
+function configuration(kind: 'ConfigMap' | 'Secret'): Reader {
+  // `source` is the volume type. With `Ref` and `KeyRef`, it is also the name of the environment sources.
+  const [source, nameInVolume] = kind === 'Secret' ? ['secret', 'secretName'] : ['configMap', 'name'];
   return (object, template, inventory) => {
     const { namespace } = object.metadata;
-    const entry = (name: unknown, only?: string): readonly HostMention[] => {
-      if (typeof name !== 'string') return [];
+    const entry = (name: string | undefined, only?: string): readonly HostMention[] => {
       const key = `${kind}/${namespace}/${name}`;
-      return [...hostsOfEntries(key, decode, inventory)]
-        .filter(([item]) => only === undefined || item === only)
-        .flatMap(([item, hosts]) => hosts.map((host) => ({ host, field: `data["${item}"] of ${key}` })));
+      const settings = name === undefined ? undefined : inventory.objects.get(key);
+      return (settings === undefined ? [] : entryHosts(inventory)(settings))
+        .filter(({ item }) => only === undefined || item === only)
+        .flatMap(({ item, hosts }) => hosts.map((host) => ({ host, field: `data["${item}"] of ${key}` })));
     };
     // The variable name may indicate a host even if the key does not.
     const renamed = (config: string, key: string, variable: unknown): readonly HostMention[] => {
       const value = textAt(inventory.objects.get(config), 'data', key) ?? '';
-      const hosts = hostsOfSetting(textAt(variable, 'name') ?? '', activeText(key, decode(value)));
+      const hosts = hostsOfSetting(textAt(variable, 'name') ?? '', activeText(key, decode(kind, value)));
       return hosts.map((host) => ({ host, field: `data["${key}"] of ${config}` }));
     };
     const inEnvironment = containersOf(template).flatMap(({ container }) => [
-      ...arrayAt(container, 'envFrom').flatMap((from) => entry(at(from, `${source}Ref`, 'name'))),
+      ...arrayAt(container, 'envFrom').flatMap((from) => entry(textAt(from, `${source}Ref`, 'name'))),
       ...arrayAt(container, 'env').flatMap((variable) => {
         const ref = at(variable, 'valueFrom', `${source}KeyRef`);
         const [name, key] = [textAt(ref, 'name') ?? '', textAt(ref, 'key') ?? ''];
@@ -214,8 +188,8 @@ function configuration({ kind, source, nameInVolume, decode }: SettingsKind): Re
       }),
     ]);
     const mounted = arrayAt(template.spec, 'volumes').flatMap((volume) => [
-      ...entry(at(volume, source, nameInVolume)),
-      ...arrayAt(volume, 'projected', 'sources').flatMap((part) => entry(at(part, source, 'name'))),
+      ...entry(textAt(volume, source, nameInVolume)),
+      ...arrayAt(volume, 'projected', 'sources').flatMap((part) => entry(textAt(part, source, 'name'))),
     ]);
     // Several containers often read the same entry: that is one piece of evidence.
     return uniqueBy([...inEnvironment, ...mounted], ({ field, host }) => `${field} ${host.matched}`);
@@ -225,16 +199,15 @@ function configuration({ kind, source, nameInVolume, decode }: SettingsKind): Re
 export const serviceNameRules: readonly Rule[] = [
   callRule('service-name-in-environment', 'An environment variable', environment),
   callRule('service-name-in-command', 'A command line', commands),
-  callRule('service-name-in-config-map', 'A ConfigMap that a workload reads', configuration(CONFIG_MAP)),
+  callRule('service-name-in-config-map', 'A ConfigMap that a workload reads', configuration('ConfigMap')),
   defineRule('service-name-in-secret', POD_KINDS, {
     certainty: 'likely',
     description:
       'A Secret that a workload reads names a replicated Service, so the workload calls it and the workloads behind it.',
-    inspects: 'others',
     // Part of a password can look like a host. The text is therefore never quoted, and a name that matches no known
     // Service is dropped, because it would be looked up and reported.
-    find: (object, inventory) =>
-      namesIn(object, inventory, configuration(SECRET))
+    findAmong: (object, inventory) =>
+      namesIn(object, inventory, configuration('Secret'))
         .filter(({ to }) => inventory.objects.has(refKey(to)))
         .map(({ to, field }) => ({ to, field, optional: true })),
   }),

@@ -2,8 +2,11 @@
 
 import { arrayAt, at, fieldsAt, numberAt, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
+import type { ValueAt } from '../../objects/field-path.ts';
+import { valuesAt } from '../../objects/field-path.ts';
 import { type Inventory, perInventory } from '../../objects/inventory.ts';
 import { kindOf } from '../../objects/kinds.ts';
+import type { PodTemplate } from '../../objects/pod-template.ts';
 import { podTemplatesOf } from '../../objects/pod-template.ts';
 import { storageClassOf } from '../../objects/storage-class.ts';
 import { POD_KINDS } from './pods.ts';
@@ -16,12 +19,15 @@ import {
   typedReference,
 } from './rule.ts';
 
-/** @param path the path of the PVC template including a trailing dot, or empty for a PVC */
-function storageClass(pvc: unknown, path = ''): readonly FoundReference[] {
-  const requested = storageClassOf(pvc);
-  return requested === undefined
-    ? []
-    : clusterWide('storage.k8s.io', 'StorageClass', requested.name, `${path}${requested.field}`);
+export const claimTemplatesOf = (object: KubeObject): readonly ValueAt[] =>
+  valuesAt(object, ['spec', 'volumeClaimTemplates', '[*]']);
+
+export const ephemeralClaimsOf = ({ spec, path }: PodTemplate): readonly ValueAt[] =>
+  valuesAt(spec, ['volumes', '[*]', 'ephemeral', 'volumeClaimTemplate'], path);
+
+function storageClass({ value: pvc, path }: ValueAt): readonly FoundReference[] {
+  const { name, field } = storageClassOf(pvc) ?? {};
+  return clusterWide('storage.k8s.io', 'StorageClass', name, `${path && `${path}.`}${field}`);
 }
 
 const CLASS_KINDS = ['StorageClass.storage.k8s.io', 'VolumeSnapshotClass.snapshot.storage.k8s.io'];
@@ -29,7 +35,7 @@ const CLASS_KINDS = ['StorageClass.storage.k8s.io', 'VolumeSnapshotClass.snapsho
 export const storageRules: readonly Rule[] = [
   defineRule('claim-storage-class', ['PersistentVolumeClaim'], {
     description: 'The volume of a PVC is provisioned by its StorageClass.',
-    find: (pvc) => storageClass(pvc),
+    find: (pvc) => storageClass({ value: pvc, path: '' }),
   }),
   defineRule('claim-attributes-class', ['PersistentVolumeClaim'], {
     description: 'The performance of a volume is set by its VolumeAttributesClass.',
@@ -52,27 +58,15 @@ export const storageRules: readonly Rule[] = [
   }),
   defineRule('claim-template-storage-class', ['StatefulSet.apps'], {
     description: 'The volumes of a StatefulSet are provisioned by a StorageClass.',
-    find: (set) =>
-      arrayAt(set, 'spec', 'volumeClaimTemplates').flatMap((template, index) =>
-        storageClass(template, `spec.volumeClaimTemplates[${index}].`),
-      ),
+    find: (set) => claimTemplatesOf(set).flatMap(storageClass),
   }),
   defineRule('ephemeral-claim-storage-class', POD_KINDS, {
     description: 'An ephemeral volume is provisioned by a StorageClass.',
-    find: (object) =>
-      podTemplatesOf(object).flatMap(({ spec, path }) =>
-        arrayAt(spec, 'volumes').flatMap((volume, index) =>
-          storageClass(
-            at(volume, 'ephemeral', 'volumeClaimTemplate'),
-            `${path}.volumes[${index}].ephemeral.volumeClaimTemplate.`,
-          ),
-        ),
-      ),
+    find: (object) => podTemplatesOf(object).flatMap(ephemeralClaimsOf).flatMap(storageClass),
   }),
   defineRule('claim-of-template', ['StatefulSet.apps'], {
     description: 'A StatefulSet adopts existing PVCs that are named after its templates.',
-    inspects: 'others',
-    find: pvcsOfTemplates,
+    findAmong: pvcsOfTemplates,
   }),
   defineRule('storage-class-secret', CLASS_KINDS, {
     // These are usually the driver's own credentials, in its own namespace and specific to its region.

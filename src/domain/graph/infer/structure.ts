@@ -6,7 +6,7 @@
 import { groupOf, type KubeObject, type ObjectRef, refKey } from '../../../api/object.ts';
 import type { Inventory } from '../../objects/inventory.ts';
 import { ownerByLabel } from '../operators/state.ts';
-import { NAMESPACE_RULE } from './namespace-rule.ts';
+import { NAMESPACE_RULE } from '../types.ts';
 import { CUSTOM, clusterWide, defineRule, type FoundReference, inSameNamespace, type Rule } from './rule.ts';
 import { isOperatorState } from './state-first.ts';
 
@@ -20,13 +20,11 @@ export const structureRules: readonly Rule[] = [
   }),
   defineRule('definition', [CUSTOM], {
     description: 'A custom resource can be created once its CustomResourceDefinition is established.',
-    inspects: 'others',
-    find: definition,
+    findAmong: definition,
   }),
   defineRule('aggregated-api', [CUSTOM], {
     description: 'An object of an aggregated API can be created once its APIService is available.',
-    inspects: 'others',
-    find: (object, inventory) => {
+    findAmong: (object, inventory) => {
       const api = inventory.apiServiceOf(object.apiVersion);
       return api === undefined ? [] : [{ to: api, field: 'apiVersion' }];
     },
@@ -34,8 +32,7 @@ export const structureRules: readonly Rule[] = [
   defineRule(OWNER_RULE, 'all', {
     description:
       'An object comes after its owner, unless the owner needs it or it holds state that the operator of the owner must reuse.',
-    inspects: 'others',
-    find: owners,
+    findAmong: owners,
   }),
 ];
 

@@ -16,38 +16,29 @@ const INSTANCE = 'argocd.argoproj.io/instance';
 export const waveRule: Rule = defineRule('argo-sync-wave', 'all', {
   certainty: 'likely',
   description: 'Argo CD synchronises objects of a lower wave before those of a higher one.',
-  inspects: 'others',
-  find: earlierWave,
+  findAmong: earlierWave,
 });
 
 /** An object waits for at most this many objects of the previous wave. Large waves would create millions of edges. */
 const MAX_AWAITED_PER_WAVE = 32;
 
-interface Wave {
-  readonly number: number;
-  readonly keys: readonly string[];
-}
-
 function earlierWave(object: KubeObject, inventory: Inventory): readonly FoundReference[] {
-  const number = waveOf(object);
-  const waves = wavesByApplication(inventory).get(applicationOf(object)) ?? [];
-  const index = waves.findIndex((wave) => wave.number === number);
-  const before = waves[index - 1];
+  const keys = wavesByApplication(inventory).get(applicationOf(object))?.get(waveOf(object)) ?? [];
   const field = `metadata.annotations["${WAVE}"]`;
-  return (before?.keys ?? []).flatMap((key) => referenceByKey(key, { field, optional: true }));
+  return keys.flatMap((key) => referenceByKey(key, { field, optional: true }));
 }
 
-/** Indexes the waves of each application, lowest first, keeping only the objects that the next wave waits for. */
+/** Indexes, by application and wave, the keys of the previous wave's objects that it waits for. */
 const wavesByApplication = perInventory(({ objects }) => {
   const applications = Map.groupBy(objects.values(), applicationOf);
   applications.delete(undefined);
-  return new Map([...applications].map(([application, members]) => [application, sortedWaves(members)]));
+  return new Map([...applications].map(([application, members]) => [application, awaitedByWave(members)]));
 });
 
-function sortedWaves(objects: readonly KubeObject[]): readonly Wave[] {
-  return [...Map.groupBy(objects, waveOf)]
-    .flatMap(([number, members]) => (number === undefined ? [] : { number, keys: awaited(members) }))
-    .toSorted((a, b) => a.number - b.number);
+function awaitedByWave(objects: readonly KubeObject[]): ReadonlyMap<number | undefined, readonly string[]> {
+  const waves = Map.groupBy(objects, waveOf);
+  const numbers = [...waves.keys()].filter((wave) => wave !== undefined).toSorted((a, b) => a - b);
+  return new Map(numbers.slice(1).map((wave, before) => [wave, awaited(waves.get(numbers[before]) ?? [])]));
 }
 
 /**

@@ -7,7 +7,7 @@
 
 /** A status value that shows that a run has finished. Any one of them is sufficient. */
 export type FinishSignal =
-  | { readonly condition: string; readonly is: readonly ('True' | 'False')[] }
+  | { readonly condition: string; readonly is: readonly string[] }
   /** `path` is relative to `status`. Without `is`, any value matches. */
   | { readonly path: readonly string[]; readonly is?: readonly string[] };
 

@@ -153,3 +153,11 @@ export function longestChain(
   }
   return deepest === undefined ? [] : pathTo(deepest, before);
 }
+
+/** Returns the starts and everything that `next` leads to from them, nearest first. */
+export function reachable<T>(starts: Iterable<T>, next: (node: T) => Iterable<T> | undefined): Set<T> {
+  const found = new Set(starts);
+  // Iteration also visits the nodes that the loop adds.
+  for (const node of found) for (const other of next(node) ?? []) found.add(other);
+  return found;
+}

@@ -12,10 +12,10 @@ import { isCustom, kindOf } from '../../objects/kinds.ts';
 import { podTemplatesOf, serviceAccountOf, WORKLOAD_KINDS } from '../../objects/pod-template.ts';
 import { ATTACHING_RULES } from '../infer/admission.ts';
 import { backendsOf, WEBHOOK_KINDS } from '../infer/extension.ts';
-import { NAMESPACE_RULE } from '../infer/namespace-rule.ts';
 import { readinessSignalsOf } from '../readiness/signals.ts';
 import { hasReadiness } from '../readiness.ts';
 import type { ObjectEdge } from '../types.ts';
+import { NAMESPACE_RULE } from '../types.ts';
 import { isByUserRule } from '../user-rules/apply.ts';
 import { EXPLICIT_RULE } from './explicit-edges.ts';
 import { cyclesAmong, needsBetween } from './topology.ts';
@@ -48,10 +48,10 @@ export function groupObjects(
     const isApart = unitsOf(neighbours.apart.get(key)).includes(unit);
     unitOf.set(key, isApart ? key : unit);
   };
-  const serving = infer ? order.flatMap((key) => servingOf(key, inventory, neighbours) ?? []) : [];
-  for (const { key, targets } of serving.toSorted((a, b) => a.rank - b.rank)) {
-    if (withRule.has(key)) continue;
-    const unit = commonUnit(unitsOf(targets));
+  // Services are assigned first, because the unit of an Ingress follows from theirs.
+  const rank = (key: string): number => (key.startsWith('Service/') ? 0 : 1);
+  for (const key of infer ? order.toSorted((a, b) => rank(a) - rank(b)) : []) {
+    const unit = withRule.has(key) ? undefined : commonUnit(unitsOf(servedBy(key, inventory, neighbours)));
     if (unit !== undefined) assign(key, unit);
   }
   for (const key of order.toReversed()) {
@@ -71,23 +71,14 @@ function needsOwnUnit(object: KubeObject): boolean {
   return WORKLOAD_KINDS.includes(kindOf(object)) || isCustom(group) || isClusterWide;
 }
 
-interface Serving {
-  readonly key: string;
-  /** Services are assigned first, because the unit of an Ingress follows from theirs. */
-  readonly rank: number;
-  readonly targets: readonly string[];
-}
-
-/** @returns undefined when the object is not of a kind that serves another */
-function servingOf(key: string, inventory: Inventory, neighbours: Neighbours): Serving | undefined {
+/** The keys of the objects that an object serves, if it is of such a kind. */
+function servedBy(key: string, inventory: Inventory, { served }: Neighbours): readonly string[] {
   const object = inventory.objects.get(key);
-  if (object === undefined) return undefined;
-  if (kindOf(object) === 'Service') return { key, rank: 0, targets: inventory.workloadsBehind(key) };
-  if (WEBHOOK_KINDS.includes(kindOf(object)))
-    return { key, rank: 1, targets: selfRegisteringBackends(object, inventory) };
+  if (object === undefined) return [];
+  if (kindOf(object) === 'Service') return inventory.workloadsBehind(key);
+  if (WEBHOOK_KINDS.includes(kindOf(object))) return selfRegisteringBackends(object, inventory);
   // An Ingress that waits for a load balancer must not hold up the dependants of its backend.
-  const targets = readinessSignalsOf(object).length > 0 ? undefined : neighbours.served.get(key);
-  return targets && { key, rank: 1, targets };
+  return readinessSignalsOf(object).length > 0 ? [] : (served.get(key) ?? []);
 }
 
 interface Neighbours {

@@ -6,7 +6,7 @@
 
 import { counted } from '../../base/first-few.ts';
 import { formatBytes } from '../../base/progress.ts';
-import { NAMESPACE_RULE } from '../infer/namespace-rule.ts';
+import { NAMESPACE_RULE } from '../types.ts';
 import { byWave, type Evidence, type GraphRecord, omissionText, wavesOf } from './record.ts';
 import { keyShortener, leftOutText, plain, type Style, truncateMiddle } from './text.ts';
 

@@ -20,6 +20,7 @@ import {
   PURPOSE_LABEL,
 } from '../../../api/ownership.ts';
 import { GROUP } from '../../../api/v1alpha1/common.ts';
+import { memoize } from '../../base/memoize.ts';
 import { aggregatedVersionOf, cachedInventory } from '../../objects/inventory.ts';
 import { isCustomResource, kindName, kindOf, ownerKey } from '../../objects/kinds.ts';
 import { METHOD_KINDS } from '../../objects/method-kinds.ts';
@@ -34,7 +35,7 @@ import type { LeftOutReason } from '../types.ts';
 import { needsOf } from '../workload-needs.ts';
 import { isAccountToken, isGeneratedToken, tokenServiceAccountOf } from './account-token.ts';
 import { hasPodEndpoints, isLeaderElection } from './leader-election.ts';
-import { platformReason } from './platform-objects.ts';
+import { isGeneratedByPlatform, isOwnedByPlatform } from './platform-objects.ts';
 
 const METHOD_GROUPS: ReadonlySet<string> = new Set(
   Object.values(METHOD_KINDS).flatMap(({ source, recovery }) =>
@@ -106,15 +107,13 @@ function ownReason(object: KubeObject, neighbours: Neighbours): LeftOutReason | 
     return isGenerated(object, kind) ? 'GeneratedByController' : 'BeingDeleted';
   if (isTransient(object, kind)) return 'Transient';
   if (isClusterOwned(object, kind, neighbours)) return 'ClusterOwned';
-  const ofPlatform = platformReason(object, (key) => neighbours.get(key));
-  if (ofPlatform !== undefined) return ofPlatform;
+  if (isGeneratedByPlatform(object)) return 'GeneratedByController';
+  if (isOwnedByPlatform(object, (key) => neighbours.get(key))) return 'ClusterOwned';
   if (isRevisionInUse(object, neighbours)) return undefined;
   if (isGenerated(object, kind) || isImportHelper(object)) return 'GeneratedByController';
   if (isFinished(object)) return 'Completed';
   return VOLUME_KINDS.has(kind) ? 'CopiedSeparately' : undefined;
 }
-
-const neededKeys = new WeakMap<Neighbours, ReadonlySet<string>>();
 
 /**
  * A PVC from `--copy-to` is application data once a workload names it. Generated Pods do not count, because a move
@@ -122,20 +121,18 @@ const neededKeys = new WeakMap<Neighbours, ReadonlySet<string>>();
  */
 function isUnusedCopy(pvc: KubeObject, neighbours: Neighbours): boolean {
   if (pvc.metadata.labels?.[COPY_LABEL] === undefined || neighbours.values === undefined) return false;
-  const needed = neededKeys.getOrInsertComputed(neighbours, () =>
-    keysNeededBy([...(neighbours.values?.() ?? [])]),
-  );
-  return !needed.has(objectKey(pvc));
+  return !neededKeys(neighbours).has(objectKey(pvc));
 }
 
-function keysNeededBy(objects: readonly KubeObject[]): ReadonlySet<string> {
+const neededKeys = memoize((neighbours: Neighbours): ReadonlySet<string> => {
+  const objects = [...(neighbours.values?.() ?? [])];
   const inventory = cachedInventory(objects);
   return new Set(
     objects
       .filter((object) => !isGenerated(object, kindOf(object)) && !isFinished(object))
       .flatMap((object) => needsOf(object, inventory).map(({ to }) => refKey(to))),
   );
-}
+});
 
 /**
  * A deleted PVC stays, and takes writes, for as long as its Pod runs. Pods may not be among the selected kinds, so
@@ -306,11 +303,9 @@ export const isFinished = (object: KubeObject): boolean =>
   (FINISH_SIGNALS.get(kindOf(object))?.some((signal) => hasFinished(object, signal)) ?? false);
 
 function hasFinished(object: KubeObject, signal: FinishSignal): boolean {
-  if ('condition' in signal) {
-    const { condition, is } = signal;
-    const status = conditionOf(object, condition)?.status;
-    return is.some((value) => value === status);
-  }
-  const fieldValue = textAt(object, 'status', ...signal.path);
+  const fieldValue =
+    'path' in signal
+      ? textAt(object, 'status', ...signal.path)
+      : conditionOf(object, signal.condition)?.status;
   return fieldValue !== undefined && (signal.is?.includes(fieldValue) ?? true);
 }

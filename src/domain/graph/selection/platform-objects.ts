@@ -5,7 +5,6 @@
 import { arrayAt, textAt } from '../../../api/fields.ts';
 import { controllerOf, type KubeObject } from '../../../api/object.ts';
 import { kindOf } from '../../objects/kinds.ts';
-import type { LeftOutReason } from '../types.ts';
 
 /** OpenShift serves RBAC objects and the tags of ImageStreams a second time under these kinds. */
 const VIEW_KINDS: ReadonlySet<string> = new Set([
@@ -23,16 +22,7 @@ export const isViewKind = (kind: string): boolean => VIEW_KINDS.has(kind);
 /** The labels that the AWS Load Balancer Controller and EKS Auto Mode set instead of an owner reference. */
 const STACK_LABEL = /^(ingress|service|gateway)\.(k8s\.aws|eks\.amazonaws\.com)(\.\w+)?\/stack(-name)?$/;
 
-/** @param find looks up another object of the source by its key */
-export function platformReason(
-  object: KubeObject,
-  find: (key: string) => KubeObject | undefined,
-): LeftOutReason | undefined {
-  if (isGenerated(object)) return 'GeneratedByController';
-  return isClusterOwned(object, find) ? 'ClusterOwned' : undefined;
-}
-
-function isGenerated(object: KubeObject): boolean {
+export function isGeneratedByPlatform(object: KubeObject): boolean {
   const { labels = {} } = object.metadata;
   switch (kindOf(object)) {
     case 'TargetGroupBinding.elbv2.k8s.aws':
@@ -52,7 +42,11 @@ function isGenerated(object: KubeObject): boolean {
   }
 }
 
-function isClusterOwned(object: KubeObject, find: (key: string) => KubeObject | undefined): boolean {
+/** @param find looks up another object of the source by its key */
+export function isOwnedByPlatform(
+  object: KubeObject,
+  find: (key: string) => KubeObject | undefined,
+): boolean {
   const kind = kindOf(object);
   switch (kind) {
     // A copy has no status, so it would run again and push an image of old source code.

@@ -8,9 +8,10 @@
  *
  * A capture lists the candidates and passes them in.
  */
+
 import { arrayAt, textAt } from '../../../api/fields.ts';
 import { type KubeObject, type ObjectRef, objectKey, refKey, refOf } from '../../../api/object.ts';
-import { aggregatedVersionOf, cachedInventory, granteesOf, type Inventory } from '../../objects/inventory.ts';
+import { aggregatedVersionOf, cachedInventory, granteesOf } from '../../objects/inventory.ts';
 import { type KindLookup, kindName, kindOf } from '../../objects/kinds.ts';
 import { VMI } from '../../objects/kubevirt/kinds.ts';
 import { type LabelSelector, labelsAt, matches, selectorAt } from '../../objects/labels.ts';
@@ -58,44 +59,27 @@ export function findServingObjects(
   });
 }
 
-interface KnownIndex {
-  readonly inventory: Inventory;
-  readonly keys: ReadonlySet<string>;
-  /** Known objects by the ServiceAccount that they are or run as, in the notation of `granteesOf`. */
-  readonly accounts: ReadonlyMap<string, string>;
-  readonly aggregating: readonly KubeObject[];
-  /** One known object for each apiVersion. */
-  readonly versions: ReadonlyMap<string, string>;
-  /** Known Services by `namespace/label=value`, using one label from each selector. */
-  readonly services: ReadonlyMap<string, readonly KubeObject[]>;
-  /** One known object for each kind and namespace, such as `Secret/shop`. */
-  readonly places: ReadonlyMap<string, string>;
-  /** Known StatefulSets by the names of their PVCs without the ordinal, such as `shop/data-db`. */
-  readonly claimants: ReadonlyMap<string, KubeObject>;
-  /** One known object for each Helm release, by `describeTracker`. */
-  readonly releases: ReadonlyMap<string, string>;
-}
+type KnownIndex = Readonly<ReturnType<typeof indexKnown>>;
 
-function indexKnown(known: readonly KubeObject[], lookup: KindLookup | undefined): KnownIndex {
-  const places = new Map<string, string>();
-  const accounts = new Map<string, string>();
-  const versions = new Map<string, string>();
-  for (const object of known) {
-    const key = objectKey(object);
-    for (const account of accountsOf(object)) accounts.getOrInsert(account, key);
-    versions.getOrInsert(object.apiVersion, key);
-    places.getOrInsert(`${kindOf(object)}/${object.metadata.namespace}`, key);
-  }
+function indexKnown(known: readonly KubeObject[], lookup: KindLookup | undefined) {
+  const firstBy = (keysOf: (object: KubeObject) => readonly string[]): ReadonlyMap<string, string> =>
+    new Map(known.toReversed().flatMap((object) => keysOf(object).map((key) => [key, objectKey(object)])));
   return {
     inventory: cachedInventory(known, lookup),
-    places,
-    claimants: new Map(known.flatMap((set) => pvcPrefixes(set).map((prefix) => [prefix, set]))),
     keys: new Set(known.map(objectKey)),
-    releases: helmReleasesOf(known),
-    accounts,
-    versions,
-    services: Map.groupBy(known.filter(hasSelector), selectorKey),
+    /** Known objects by the ServiceAccount that they are or run as, in the notation of `granteesOf`. */
+    accounts: firstBy(accountsOf),
     aggregating: known.filter((object) => aggregationSelectors(object).length > 0),
+    /** One known object for each apiVersion. */
+    versions: firstBy(({ apiVersion }) => [apiVersion]),
+    /** Known Services by `namespace/label=value`, using one label from each selector. */
+    services: Map.groupBy(known.filter(hasSelector), selectorKey),
+    /** One known object for each kind and namespace, such as `Secret/shop`. */
+    places: firstBy((object) => [`${kindOf(object)}/${object.metadata.namespace}`]),
+    /** Known StatefulSets by the names of their PVCs without the ordinal, such as `shop/data-db`. */
+    claimants: new Map(known.flatMap((set) => pvcPrefixes(set).map((prefix) => [prefix, set]))),
+    /** One known object for each Helm release, by `describeTracker`. */
+    releases: helmReleasesOf(known),
   };
 }
 
@@ -197,12 +181,10 @@ function bindingOfKnownAccount(binding: KubeObject, { accounts }: KnownIndex): R
  */
 function backedByKnown(object: KubeObject, index: KnownIndex): Reason | undefined {
   const backends = backendsOf(object);
-  const expected =
-    kindOf(object) === 'APIService.apiregistration.k8s.io' ? 1 : arrayAt(object, 'webhooks').length;
   const [first] = backends;
-  if (first === undefined || backends.length < expected) return undefined;
+  if (first === undefined || backends.length < arrayAt(object, 'webhooks').length) return undefined;
   if (!backends.every(({ to }) => index.keys.has(refKey(to)))) return undefined;
-  const rule = expected === 1 && object.kind === 'APIService' ? 'api-service-backend' : 'webhook-backend';
+  const rule = object.kind === 'APIService' ? 'api-service-backend' : 'webhook-backend';
   return servedBy(refKey(first.to), rule, first.field);
 }
 
@@ -250,7 +232,7 @@ const labelKey = ({ metadata }: KubeObject, label: string, value: string): strin
   `${metadata.namespace}/${label}=${value}`;
 
 /** Returns the ServiceAccounts that an object is or runs as, in the notation of {@link granteesOf}. */
-function accountsOf(object: KubeObject): readonly string[] {
+export function accountsOf(object: KubeObject): readonly string[] {
   const { name, namespace } = object.metadata;
   const running = podTemplatesOf(object).map((template) => `${namespace}/${serviceAccountOf(template)}`);
   const own = kindOf(object) === 'ServiceAccount' ? [`${namespace}/${name}`] : [];

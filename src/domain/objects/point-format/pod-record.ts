@@ -1,7 +1,9 @@
 /** How a recovery point records the Pods that ran in the source. `domain/data/readiness-baseline/pods.ts` derives it. */
+
 import { z } from 'zod';
 import { numberAt, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
+import { sumOf } from '../../base/quantity.ts';
 
 /** The Pods of one object that need the same of a cluster. They differ only in their names, PVCs and nodes. */
 export const podGroup = z.object({
@@ -40,5 +42,4 @@ export type PodGroup = z.infer<typeof podGroup>;
 export const wantedPodsOf = (owner: KubeObject): number | undefined =>
   numberAt(owner, 'spec', 'replicas') ?? numberAt(owner, 'spec', 'instances');
 
-export const readyIn = (groups: readonly PodGroup[] = []): number =>
-  groups.reduce((sum, { ready }) => sum + ready, 0);
+export const readyIn = (groups: readonly PodGroup[] = []): number => sumOf(groups, ({ ready }) => ready);

@@ -1,5 +1,7 @@
 /** A finding is one reason why a scenario is currently infeasible: the object, the cause and the remedy. */
+
 import type { FindingReason } from '../../../api/v1alpha1/dr-scenario-feasibility.ts';
+import type { PointManifest } from '../../objects/point-format/point.ts';
 
 export interface Finding {
   /** refKey of the object it is about, or the field of the spec, e.g. `spec.objectives.rpo`. */
@@ -31,3 +33,9 @@ export const failsRecovery = ({ reason }: Pick<Finding, 'reason'>): boolean =>
 /** The other findings are estimates, for example of what an autoscaler or a deployer will do. */
 export const isCertainFailure = ({ reason }: Pick<Finding, 'reason'>): boolean =>
   reason === 'StoreInSourceRegion' || reason === 'Unplannable' || reason === 'RecoveryRefuses';
+
+/**
+ * Something that an application has in the source region but will not have after a recovery, unless an administrator
+ * provides it. Unlike a finding, it does not make the scenario infeasible.
+ */
+export type MissingDependency = NonNullable<PointManifest['lacks']>[number];

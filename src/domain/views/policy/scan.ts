@@ -31,7 +31,9 @@ import { outsideCalls } from '../../graph/infer/service-names.ts';
 import { parsePvcName, pvcPrefixes } from '../../graph/infer/storage.ts';
 import { readinessSignalsOf } from '../../graph/readiness/signals.ts';
 import { omissionChecker } from '../../graph/selection/omitted-objects.ts';
+import { hasSelector } from '../../graph/selection/serving-objects.ts';
 import { kindOf } from '../../objects/kinds.ts';
+import { labelsAt, matches } from '../../objects/labels.ts';
 import { CHECK_NAMESPACE } from '../../objects/own-names.ts';
 import { claimNamesOf, mountsPvcs, podTemplatesOf } from '../../objects/pod-template.ts';
 import { storageClassOf } from '../../objects/storage-class.ts';
@@ -238,14 +240,8 @@ const asPoint = (objects: readonly KubeObject[], platform: Platform): Point => (
 function servedPorts(workload: KubeObject, services: readonly KubeObject[]) {
   const labels = fieldsAt(workload, 'spec', 'template', 'metadata', 'labels') ?? workload.metadata.labels;
   return services
-    .filter((service) => {
-      const selector = Object.entries(fieldsAt(service, 'spec', 'selector') ?? {});
-      return (
-        service.metadata.namespace === workload.metadata.namespace &&
-        selector.length > 0 &&
-        selector.every(([name, value]) => labels?.[name] === value)
-      );
-    })
+    .filter((service) => service.metadata.namespace === workload.metadata.namespace && hasSelector(service))
+    .filter((service) => matches({ matchLabels: labelsAt(service, 'spec', 'selector') }, labelsAt(labels)))
     .flatMap((service) => arrayAt(service, 'spec', 'ports'))
     .map((port) => ({ containerPort: numberAt(port, 'targetPort') ?? numberAt(port, 'port') }));
 }

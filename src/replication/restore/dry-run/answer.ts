@@ -2,10 +2,10 @@
  * The dry-run result for one object: accepted, rejected with a reason, or not checkable yet. The last never counts as
  * accepted.
  */
+
 import { textAt } from '../../../api/fields.ts';
 import { type KubeObject, refKey } from '../../../api/object.ts';
-import type { MissingDependency } from '../../../domain/data/platform/missing-dependency.ts';
-import type { Finding } from '../../../domain/records/scenario/feasibility-finding.ts';
+import type { Finding, MissingDependency } from '../../../domain/records/scenario/feasibility-finding.ts';
 import type { KubeError } from '../../../system/kube/errors.ts';
 import type { OpenPoint } from '../../engine.ts';
 import {

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { anObject } from '../../../../test/support/objects.ts';
 import { partialCluster } from '../../../../test/support/region.ts';
 import type { KubeObject } from '../../../api/object.ts';
-import { withStandbyAnnotation } from '../../../domain/data/standby/annotation.ts';
+import { standbyAnnotation } from '../../../domain/data/standby/annotation.ts';
 import type { ResourceType } from '../../../system/kube/cluster.ts';
 import { onlyStandby } from './guard.ts';
 
@@ -43,7 +43,13 @@ function guarded(live: KubeObject) {
 
 describe('a cluster restricted to standby objects', () => {
   it('makes every change conditional on the version at which the object was a standby', async () => {
-    const { cluster, sent } = guarded(withStandbyAnnotation(working, []));
+    const { cluster, sent } = guarded({
+      ...working,
+      metadata: {
+        ...working.metadata,
+        annotations: { ...working.metadata.annotations, ...standbyAnnotation([]) },
+      },
+    });
     await cluster.get(type, key, signal);
     await cluster.apply(working, options, signal);
     await cluster.mergePatch(type, key, { metadata: { managedFields: [] } }, signal);

@@ -8,7 +8,6 @@ import { arrayAt, fieldsAt, textAt, textsAt } from '../../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../../api/object.ts';
 import { alike } from '../../../base/alike.ts';
 import { counted } from '../../../base/first-few.ts';
-import type { MissingDependency } from '../../../data/platform/missing-dependency.ts';
 import { PLACEHOLDER } from '../../../data/transforms/text.ts';
 import {
   hostOf,
@@ -27,6 +26,7 @@ import {
 } from '../../../graph/infer/settings.ts';
 import { kindOf } from '../../../objects/kinds.ts';
 import { podTemplatesOf } from '../../../objects/pod-template.ts';
+import type { MissingDependency } from '../../../records/scenario/feasibility-finding.ts';
 import { addTransformRemedy, transformName } from '../source-region/dependencies.ts';
 
 export interface RegionNames {

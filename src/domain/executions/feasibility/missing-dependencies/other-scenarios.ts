@@ -2,7 +2,6 @@
 
 import { parseRefKey } from '../../../../api/object.ts';
 import { indexBy } from '../../../base/alike.ts';
-import { type MissingDependency } from '../../../data/platform/missing-dependency.ts';
 import {
   currentNamespaces,
   directionOf,
@@ -11,6 +10,7 @@ import {
   scenarioKeyOf,
   specOf,
 } from '../../../records/scenario/facts.ts';
+import type { MissingDependency } from '../../../records/scenario/feasibility-finding.ts';
 import { describeFinding } from '../../../records/scenario/feasibility-finding.ts';
 
 /** Returns the keys of the other scenarios that protect the dependency's namespace between the same two regions. */

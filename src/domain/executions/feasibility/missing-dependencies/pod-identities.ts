@@ -2,11 +2,13 @@
  * Finds the ServiceAccounts that use EKS Pod Identity. Its associations are per cluster and outside Kubernetes, so
  * the only trace is the token volume that EKS injects into the source's Pods.
  */
+
 import { arrayAt, textAt } from '../../../../api/fields.ts';
 import type { KubeObject } from '../../../../api/object.ts';
-import type { MissingDependency } from '../../../data/platform/missing-dependency.ts';
+import { accountsOf } from '../../../graph/selection/serving-objects.ts';
 import { kindOf } from '../../../objects/kinds.ts';
-import { podTemplatesOf, serviceAccountOf } from '../../../objects/pod-template.ts';
+import { accountOf } from '../../../objects/pod-template.ts';
+import type { MissingDependency } from '../../../records/scenario/feasibility-finding.ts';
 
 /** @param listed all objects in the protected namespaces, including the Pods that are not replicated */
 export function missingPodIdentities(
@@ -14,11 +16,12 @@ export function missingPodIdentities(
   listed: readonly KubeObject[],
   recovery: string,
 ): readonly MissingDependency[] {
-  const associated = new Set(listed.filter(hasIdentityToken).flatMap(subjectsOf));
+  const associated = new Set(listed.filter(hasIdentityToken).map(accountOf));
   if (associated.size === 0) return [];
-  const used = new Set(replicated.flatMap((object) => [...subjectsOf(object), ...accountSubjectOf(object)]));
+  const used = new Set(replicated.flatMap(accountsOf));
   return [...associated]
-    .filter((subject) => used.has(subject))
+    .filter((account) => used.has(account))
+    .map((account) => `system:serviceaccount:${account.replace('/', ':')}`)
     .toSorted()
     .map((subject) => ({
       object: subject,
@@ -30,12 +33,3 @@ export function missingPodIdentities(
 const hasIdentityToken = (object: KubeObject): boolean =>
   kindOf(object) === 'Pod' &&
   arrayAt(object, 'spec', 'volumes').some((volume) => textAt(volume, 'name') === 'eks-pod-identity-token');
-
-const subjectOf = ({ metadata }: KubeObject, account: string): string =>
-  `system:serviceaccount:${metadata.namespace}:${account}`;
-
-const subjectsOf = (object: KubeObject): readonly string[] =>
-  podTemplatesOf(object).map((template) => subjectOf(object, serviceAccountOf(template)));
-
-const accountSubjectOf = (object: KubeObject): readonly string[] =>
-  kindOf(object) === 'ServiceAccount' ? [subjectOf(object, object.metadata.name)] : [];

@@ -2,10 +2,10 @@
 
 import { type KubeObject, refKey } from '../../../../api/object.ts';
 import type { Denial } from '../../../base/denial.ts';
-import type { MissingDependency } from '../../../data/platform/missing-dependency.ts';
 import { outsideCalls } from '../../../graph/infer/service-names.ts';
 import { addressSettingsOf } from '../../../graph/infer/settings.ts';
 import type { Reference } from '../../../graph/types.ts';
+import type { MissingDependency } from '../../../records/scenario/feasibility-finding.ts';
 
 /** @param recovery name of the region */
 export const missingUnprotectedReferences = (

@@ -8,12 +8,12 @@ import { type KubeObject, objectKey } from '../../../../api/object.ts';
 import type { TransformSpec } from '../../../../api/v1alpha1/dr-scenario-transforms.ts';
 import { alike } from '../../../base/alike.ts';
 import { firstFew } from '../../../base/first-few.ts';
-import type { MissingDependency } from '../../../data/platform/missing-dependency.ts';
 import { forEachText } from '../../../data/transforms/mentions.ts';
 import { canonicalIpv6 } from '../../../graph/dns/desired.ts';
 import { isHelmRecord } from '../../../graph/gitops/tracking.ts';
 import { pathText } from '../../../objects/field-path.ts';
 import { kindOf } from '../../../objects/kinds.ts';
+import type { MissingDependency } from '../../../records/scenario/feasibility-finding.ts';
 
 /** Points store these keys. */
 const ROLES = {

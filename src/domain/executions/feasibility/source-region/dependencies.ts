@@ -8,10 +8,9 @@ import { type KubeObject, objectKey } from '../../../../api/object.ts';
 import type { TransformSpec } from '../../../../api/v1alpha1/dr-scenario-transforms.ts';
 import { alike } from '../../../base/alike.ts';
 import { counted } from '../../../base/first-few.ts';
-import type { MissingDependency } from '../../../data/platform/missing-dependency.ts';
 import { PLACEHOLDER } from '../../../data/transforms/text.ts';
 import { IDENTITY_ANNOTATIONS } from '../../../objects/cloud-identity.ts';
-import type { Finding } from '../../../records/scenario/feasibility-finding.ts';
+import type { Finding, MissingDependency } from '../../../records/scenario/feasibility-finding.ts';
 import { type ProviderRegions, type RegionReference, referencesOf } from './references.ts';
 
 export interface SourceDependency extends RegionReference {

@@ -2,10 +2,10 @@
  * Checks whether the store or the DNS provider would be lost with the source region. This must be reported in advance,
  * because it cannot be fixed during an outage. Pure.
  */
+
 import type { DRScenarioSpec } from '../../../../api/v1alpha1/dr-scenario.ts';
 import type { VolumeStatus } from '../../../../api/v1alpha1/dr-scenario-volumes.ts';
-import type { MissingDependency } from '../../../data/platform/missing-dependency.ts';
-import type { Finding } from '../../../records/scenario/feasibility-finding.ts';
+import type { Finding, MissingDependency } from '../../../records/scenario/feasibility-finding.ts';
 import { hostContainsRegion } from '../missing-dependencies/hosts.ts';
 
 /**

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import type { DRExecutionStatus } from '../../../api/v1alpha1/dr-execution.ts';
-import { lastEndedMove } from './failover-cooldown.ts';
+import type { DRExecutionStatus } from '../../api/v1alpha1/dr-execution.ts';
+import { lastEndedMove } from './last-move.ts';
 
 const plan = {
   scenarioUid: 'uid-1',
