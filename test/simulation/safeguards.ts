@@ -221,11 +221,19 @@ export const SAFEGUARDS: Record<string, Safeguard> = {
   },
   'wrong-cluster-gap': {
     description: 'Counting a wrong cluster against the protection',
-    edits: [{ file: 'src/domain/executions/protection/verdict.ts', from: ' identityGaps,', to: '' }],
+    edits: [
+      { file: 'src/domain/executions/protection/verdict.ts', from: '...identityGaps(evidence),', to: '' },
+    ],
   },
   'store-check': {
     description: 'Checking the store between captures',
-    edits: [{ file: 'src/domain/executions/protection/verdict.ts', from: ' storeGaps,', to: '' }],
+    edits: [
+      {
+        file: 'src/domain/executions/protection/verdict.ts',
+        from: "...gapIf('StoreUnreachable', observedProblem(status, 'StoreUnreachable')?.message),",
+        to: '',
+      },
+    ],
   },
   'whole-status': {
     description: 'Waiting for the signals in the lists of a status',

@@ -20,6 +20,8 @@ export type PlannedPoint = PointView<'units' | 'edges'> & {
   readonly manifest: { readonly objects?: readonly Pick<PointObject, 'key' | 'backend'>[] };
 };
 
+type Objects = ReadonlyMap<string, KubeObject>;
+
 export interface DnsDependencies {
   /** The unit IDs by hostname. A hostname without an entry waits for all units except those in `aside`. */
   readonly units: ReadonlyMap<string, readonly string[]>;
@@ -33,14 +35,21 @@ export function dnsDependenciesOf(
   moment: DRScenarioSpec['dns']['moment'] = 'AfterReady',
 ): DnsDependencies {
   const { units } = point.manifest;
-  const index = indexPoint(point);
+  const objects = new Map(
+    units
+      .flatMap((unit) => unit.objects)
+      .flatMap((key) => {
+        const object = point.object(key);
+        return object === undefined ? [] : [[key, object] as const];
+      }),
+  );
+  const unitsBehind = backendFinder(point, objects);
   const found = records.flatMap(
     ({ hostname, recovery }): readonly (readonly [string, readonly string[]])[] => {
       const frontend = frontendOf(recovery);
       if (moment === 'BeforeRestore' && frontend === undefined) return [[hostname, []]];
       const target = frontend === undefined ? [] : [frontendKey(frontend)];
-      const entryPoints = [...target, ...routesTo(hostname, point, index)];
-      const behind = unitsBehind(entryPoints, index);
+      const behind = unitsBehind([...target, ...routesTo(hostname, point, objects)]);
       return behind === undefined ? [] : [[hostname, behind]];
     },
   );
@@ -54,46 +63,8 @@ const RUN_ONCE: ReadonlySet<string> = new Set(runOnceKinds.flatMap(({ kinds }) =
 export const runsToCompletion = (object: KubeObject | undefined): boolean =>
   object !== undefined && object.kind !== 'Pod' && RUN_ONCE.has(kindOf(object));
 
-interface PointIndex {
-  readonly objects: ReadonlyMap<string, KubeObject>;
-  /** Unit ids by the keys of their objects. */
-  readonly unitOf: ReadonlyMap<string, string>;
-  /** The units that run Pods. */
-  readonly running: ReadonlySet<string | undefined>;
-  readonly needs: ReadonlyMap<string, readonly string[]>;
-  /** Returns the workload units behind a unit's Services. The graph has no edges from a Service to them. */
-  readonly behind: (unit: string) => readonly string[];
-}
-
-function indexPoint(point: PlannedPoint): PointIndex {
-  const { units, edges } = point.manifest;
-  const members = new Map(units.map(({ id, objects }) => [id, objects]));
-  const unitOf = new Map(units.flatMap(({ id, objects }) => objects.map((key) => [key, id] as const)));
-  const objects = new Map(
-    [...unitOf.keys()].flatMap((key) => {
-      const object = point.object(key);
-      return object === undefined ? [] : [[key, object] as const];
-    }),
-  );
-  const world = buildInventory([...objects.values()]);
-  const workloads = [...objects].filter(([, object]) => podTemplatesOf(object).length > 0);
-  const running = new Set(workloads.map(([key]) => unitOf.get(key)));
-  const needs = needsOf(edges);
-  // An operator's Pods match no template, so only the source shows whose Pods are behind such a Service.
-  const observed = new Map(
-    point.manifest.objects?.flatMap(({ key, backend }) =>
-      backend ? [[key, refKey({ ...backend, namespace: objects.get(key)?.metadata.namespace ?? '' })]] : [],
-    ),
-  );
-  const behind = (unit: string) =>
-    (members.get(unit) ?? [])
-      .flatMap((key) => world.workloadsBehind(key).concat(observed.get(key) ?? []))
-      .flatMap((key) => unitOf.get(key) ?? []);
-  return { objects, unitOf, running, needs, behind };
-}
-
 /** Includes routes without a hostname that attach to a Gateway with this one, because they inherit it. */
-function routesTo(hostname: string, { manifest }: PlannedPoint, { objects }: PointIndex): readonly string[] {
+function routesTo(hostname: string, { manifest }: PlannedPoint, objects: Objects): readonly string[] {
   const namesOf = (key: string): readonly string[] => {
     const object = objects.get(key);
     return object === undefined ? [] : hostnamesRoutedBy(object);
@@ -110,15 +81,31 @@ function routesTo(hostname: string, { manifest }: PlannedPoint, { objects }: Poi
 }
 
 /**
- * Returns the backend units. Units that another of them depends on are omitted to keep the journal small.
- * @returns undefined if none of them runs Pods, which means that the backend is unknown
+ * The finder returns the units behind some entry points, or undefined if none of them runs Pods, which means that the
+ * backend is unknown. Units that another of them depends on are omitted to keep the journal small.
  */
-function unitsBehind(
-  entryPoints: readonly string[],
-  { unitOf, running, needs, behind }: PointIndex,
-): readonly string[] | undefined {
-  const starts = entryPoints.flatMap((key) => unitOf.get(key) ?? []);
-  const found = [...reachable(starts, (unit) => [...(needs.get(unit) ?? []), ...behind(unit)])];
-  const needed = new Set(found.flatMap((unit) => needs.get(unit) ?? []));
-  return found.some((unit) => running.has(unit)) ? found.filter((unit) => !needed.has(unit)) : undefined;
+function backendFinder({ manifest }: PlannedPoint, objects: Objects) {
+  const members = new Map(manifest.units.map((unit) => [unit.id, unit.objects]));
+  const unitOf = new Map([...members].flatMap(([id, keys]) => keys.map((key) => [key, id] as const)));
+  const world = buildInventory([...objects.values()]);
+  const workloads = [...objects].filter(([, object]) => podTemplatesOf(object).length > 0);
+  const running = new Set(workloads.map(([key]) => unitOf.get(key)));
+  const needs = needsOf(manifest.edges);
+  // An operator's Pods match no template, so only the source shows whose Pods are behind such a Service.
+  const observed = new Map(
+    manifest.objects?.flatMap(({ key, backend }) =>
+      backend ? [[key, refKey({ ...backend, namespace: objects.get(key)?.metadata.namespace ?? '' })]] : [],
+    ),
+  );
+  // The graph has no edges from a Service to its workloads.
+  const behind = (unit: string) =>
+    (members.get(unit) ?? [])
+      .flatMap((key) => world.workloadsBehind(key).concat(observed.get(key) ?? []))
+      .flatMap((key) => unitOf.get(key) ?? []);
+  return (entryPoints: readonly string[]): readonly string[] | undefined => {
+    const starts = entryPoints.flatMap((key) => unitOf.get(key) ?? []);
+    const found = [...reachable(starts, (unit) => [...(needs.get(unit) ?? []), ...behind(unit)])];
+    const needed = new Set(found.flatMap((unit) => needs.get(unit) ?? []));
+    return found.some((unit) => running.has(unit)) ? found.filter((unit) => !needed.has(unit)) : undefined;
+  };
 }

@@ -164,3 +164,12 @@ export const mountsPvcs = (object: KubeObject): boolean =>
       (volume) => (fieldsAt(volume, 'persistentVolumeClaim') ?? fieldsAt(volume, 'dataVolume')) !== undefined,
     ),
   );
+
+/** Returns a predicate for the containers of a Pod that mount this PVC. */
+export function mountMatcher(podSpec: unknown, claim: string): (container: unknown) => boolean {
+  const volumes = arrayAt(podSpec, 'volumes')
+    .filter((volume) => textAt(volume, 'persistentVolumeClaim', 'claimName') === claim)
+    .map((volume) => textAt(volume, 'name'));
+  return (container) =>
+    arrayAt(container, 'volumeMounts').some((mount) => volumes.includes(textAt(mount, 'name')));
+}

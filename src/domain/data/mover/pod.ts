@@ -1,10 +1,20 @@
 /** The manifest of a mover Pod, and what its status means. Pure. */
-import { arrayAt, type Fields, fieldsAt, numberAt, parseJson, textAt } from '../../../api/fields.ts';
+
+import {
+  arrayAt,
+  definedFields,
+  type Fields,
+  fieldsAt,
+  numberAt,
+  parseJson,
+  textAt,
+} from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { PURPOSE_LABEL } from '../../../api/ownership.ts';
 import { parseQuantity } from '../../base/quantity.ts';
 import { elapsed, fromRfc3339, type Instant, type Millis } from '../../base/time.ts';
 import { MOVER_NAME, MOVER_NAMESPACE } from '../../objects/own-names.ts';
+import { mountMatcher } from '../../objects/pod-template.ts';
 import { conditionOf } from '../../objects/status.ts';
 import type { MoverSettings } from './settings.ts';
 import {
@@ -191,12 +201,10 @@ export function moverPod(request: PodRequest, settings: MoverSettings, taskSecre
       ...request.scheduling,
       // A Windows workload keeps its selector: it could not use a volume that was formatted on Linux.
       nodeSelector: { 'kubernetes.io/os': 'linux', ...fieldsAt(request.scheduling, 'nodeSelector') },
-      ...(hostname !== undefined && { hostname }),
-      ...(priorityClassName !== undefined && { priorityClassName }),
+      ...definedFields({ hostname, priorityClassName, imagePullSecrets }),
       topologySpreadConstraints: [{ ...SPREAD, maxSkew: settings.maxPods }],
       restartPolicy: 'Never',
       serviceAccountName: MOVER_NAME,
-      ...(imagePullSecrets && { imagePullSecrets }),
       automountServiceAccountToken: false,
       enableServiceLinks: false,
       terminationGracePeriodSeconds: 15,
@@ -227,14 +235,8 @@ const claimMount = (name: string, claimName: string, readOnly: boolean, isSource
 
 /** The level with which a Pod uses a PVC. Pod Security `baseline` forbids most values of the other SELinux options. */
 export function seLinuxLevelOf(podSpec: unknown, claim: string): string | undefined {
-  const volumes = arrayAt(podSpec, 'volumes')
-    .filter((volume) => textAt(volume, 'persistentVolumeClaim', 'claimName') === claim)
-    .map((volume) => textAt(volume, 'name'));
-  const containers = [...arrayAt(podSpec, 'containers'), ...arrayAt(podSpec, 'initContainers')].filter(
-    (container) =>
-      arrayAt(container, 'volumeMounts').some((mount) => volumes.includes(textAt(mount, 'name'))),
-  );
-  return [...containers, podSpec]
+  const containers = [...arrayAt(podSpec, 'containers'), ...arrayAt(podSpec, 'initContainers')];
+  return [...containers.filter(mountMatcher(podSpec, claim)), podSpec]
     .map((part) => textAt(part, 'securityContext', 'seLinuxOptions', 'level'))
     .find(Boolean);
 }

@@ -94,7 +94,7 @@ export function provisioningNodeFor(
 }
 
 /** At least one `allowedTopologies` term must match, with all of its expressions. */
-function isAllowed({ metadata: { labels = {} } }: KubeObject, storageClass: KubeObject): boolean {
+export function isAllowed({ metadata: { labels = {} } }: KubeObject, storageClass: KubeObject): boolean {
   const terms = arrayAt(storageClass, 'allowedTopologies');
   return (
     terms.length === 0 ||

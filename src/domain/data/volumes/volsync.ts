@@ -3,11 +3,13 @@
  * sync ends, VolSync echoes the trigger that is in the spec at that moment, not the one that started the sync. A new
  * sync is therefore requested only while none is running, so that an older image is never mistaken for the new one.
  */
+
 import { arrayAt, at, definedFields, type Fields, fieldsAt, pick, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import type { VolumesSpec } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import { between, type Millis, minutes, type Tick } from '../../base/time.ts';
 import { VOLSYNC_API } from '../../objects/kinds.ts';
+import { claimNamesOf, mountMatcher } from '../../objects/pod-template.ts';
 import { conditionOf } from '../../objects/status.ts';
 import { storageClassOf } from '../../objects/storage-class.ts';
 
@@ -38,7 +40,7 @@ const FILE_ACCESS_FIELDS = [
  */
 export function moverSecurityContextFor(pvcName: string, pods: readonly KubeObject[]): Fields | undefined {
   const consumers = pods
-    .filter((pod) => volumesOf(pvcName, pod).length > 0)
+    .filter((pod) => claimNamesOf(pod['spec']).includes(pvcName))
     .toSorted((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
   for (const pod of consumers) {
     // OpenShift assigns each namespace a UID range, for movers and other Pods alike, and rejects other UIDs.
@@ -49,18 +51,9 @@ export function moverSecurityContextFor(pvcName: string, pods: readonly KubeObje
   return undefined;
 }
 
-/** Returns the names of the Pod's volumes that refer to the PVC. */
-const volumesOf = (pvcName: string, pod: KubeObject): readonly (string | undefined)[] =>
-  arrayAt(pod, 'spec', 'volumes')
-    .filter((volume) => textAt(volume, 'persistentVolumeClaim', 'claimName') === pvcName)
-    .map((volume) => textAt(volume, 'name'));
-
 /** The security context of the container that mounts the PVC overrides the Pod's. */
 function contextOf(pvcName: string, pod: KubeObject): Fields {
-  const volumes = volumesOf(pvcName, pod);
-  const container = arrayAt(pod, 'spec', 'containers').find((candidate) =>
-    arrayAt(candidate, 'volumeMounts').some((mount) => volumes.includes(textAt(mount, 'name'))),
-  );
+  const container = arrayAt(pod, 'spec', 'containers').find(mountMatcher(pod['spec'], pvcName));
   const merged = { ...fieldsAt(pod, 'spec', 'securityContext'), ...fieldsAt(container, 'securityContext') };
   return pick(merged, FILE_ACCESS_FIELDS);
 }

@@ -1,5 +1,6 @@
 /** Computes where an application runs, from its ended executions or an administrator's decision. Pure. */
 
+import { definedFields } from '../../../api/fields.ts';
 import type { DRExecutionSpec, DRExecutionStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import {
@@ -97,10 +98,7 @@ function departureOf({ spec, status: { steps = [], report } }: Executed, plan: E
     // A failover restores an older copy in place of a damaged one, and does not wait for a replicator.
     ...((isPlanned ? !isLossUnknown : hasCapture && report?.lossless === true) && { lossless: true }),
     ...(hasCapture && { failoverCapture: true }),
-    ...(store && { store }),
-    ...(transforms && { transforms }),
-    ...(exclude && { exclude }),
-    ...(excludeKinds && { excludeKinds }),
+    ...definedFields({ store, transforms, exclude, excludeKinds }),
   };
 }
 

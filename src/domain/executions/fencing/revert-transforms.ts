@@ -14,13 +14,8 @@ export interface Versions<T = unknown> {
   readonly away: T;
 }
 
-export interface Merged {
-  readonly fields: Fields;
-  /** Paths that both a transform and a user changed. They are region-specific, so they keep the primary's value. */
-  readonly conflicts: readonly string[];
-}
-
-export function merge(versions: Versions<Fields>): Merged {
+/** `conflicts` are the paths that both a transform and a user changed. They are region-specific, so they keep the primary's value. */
+export function merge(versions: Versions<Fields>): { fields: Fields; conflicts: readonly string[] } {
   const conflicts: string[] = [];
   return { fields: mergeFields(versions, '', conflicts), conflicts };
 }

@@ -92,23 +92,27 @@ export interface Evidence {
 
 /** @returns the gaps, most urgent first. The application is protected only if there are none. */
 export function protectionGaps(evidence: Evidence): readonly Gap[] {
+  const { spec, status } = evidence;
+  const { weakerThanPolicy: weaker } = status;
   return [
-    identityGaps,
-    sourceGaps,
-    pointGaps,
-    contentGaps,
-    regionGaps,
-    storeGaps,
-    directoryGaps,
-    fenceGaps,
-    permissionGaps,
-    uncopiedGaps,
-    volumeGaps,
-    preflightGaps,
-    policyGaps,
-    keyGaps,
-    recoveryClusterGaps,
-  ].flatMap((check) => check(evidence));
+    ...identityGaps(evidence),
+    // Only the operator knows the region's `failure.for`, so its observation decides.
+    ...gapIf('SourceLost', observedProblem(status, ...SOURCE_LOST)?.message),
+    ...pointGaps(evidence),
+    ...contentGaps(evidence),
+    ...regionGaps(evidence),
+    ...gapIf('StoreUnreachable', observedProblem(status, 'StoreUnreachable')?.message),
+    ...directoryGaps(evidence),
+    ...fenceGaps(evidence),
+    ...gapIf('PermissionMissing', !spec.suspend && describeMissingPermissions(spec, status)),
+    ...gapIf('PermissionsUnchecked', !spec.suspend && describeUncheckedPermissions(spec, status)),
+    ...gapIf('DataNotCopied', describeUncopied(status.uncopiedData)),
+    ...volumeGaps(evidence),
+    ...preflightGaps(evidence),
+    ...gapIf('WeakerThanPolicy', weaker?.hasTakenOver === true && weaker.message),
+    ...gapIf('KeyNotSaved', status.unsavedKey),
+    ...recoveryClusterGaps(evidence),
+  ];
 }
 
 const gapIf = (kind: Gap['kind'], message: string | false | undefined): Gap[] =>
@@ -209,29 +213,12 @@ function recoveryClusterGaps({ spec, status: { noStandby, volumes = [] } }: Evid
   return gapIf('NoStandby', message);
 }
 
-/** Only the operator knows the region's `failure.for`, so its observation decides. */
-function sourceGaps({ status }: Evidence): Gap[] {
-  return gapIf('SourceLost', observedProblem(status, ...SOURCE_LOST)?.message);
-}
-
 function fenceGaps({ status }: Evidence): Gap[] {
   const fenced = fencingStateOf(status);
   const { left, closedAt } = status.placement ?? {};
   const fence = status.gates?.find(({ region }) => region === left?.region);
   const isBroken = closedAt !== undefined && fence?.closable === true && fence.state !== 'Closed';
   return gapIf('NotFenced', (fenced?.kind === 'Unfenceable' || isBroken) && fenced?.message);
-}
-
-function permissionGaps({ spec, status }: Evidence): Gap[] {
-  if (spec.suspend) return [];
-  return [
-    ...gapIf('PermissionMissing', describeMissingPermissions(spec, status)),
-    ...gapIf('PermissionsUnchecked', describeUncheckedPermissions(spec, status)),
-  ];
-}
-
-function storeGaps({ status }: Evidence): Gap[] {
-  return gapIf('StoreUnreachable', observedProblem(status, 'StoreUnreachable')?.message);
 }
 
 /** A directory is on the operator's volume. It is lost with the operator's region, and `antipode recover` cannot reach it. */
@@ -257,14 +244,6 @@ function preflightGaps({ status }: Evidence): Gap[] {
     isEstimate: !isCertainFailure(finding),
   }));
 }
-
-const uncopiedGaps = ({ status }: Evidence): Gap[] =>
-  gapIf('DataNotCopied', describeUncopied(status.uncopiedData));
-
-const keyGaps = ({ status }: Evidence): Gap[] => gapIf('KeyNotSaved', status.unsavedKey);
-
-const policyGaps = ({ status: { weakerThanPolicy: weaker } }: Evidence): Gap[] =>
-  gapIf('WeakerThanPolicy', weaker?.hasTakenOver === true && weaker.message);
 
 function volumeGaps(evidence: Evidence): Gap[] {
   const { spec, status } = evidence;

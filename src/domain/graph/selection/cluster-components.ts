@@ -3,7 +3,6 @@
  * network, DNS, storage and cloud, also if a user installed them. They are set up for one cluster's nodes and would break
  * another, so no selection copies them. Pure.
  */
-
 import { arrayAt, at, textAt } from '../../../api/fields.ts';
 import { groupOf, type KubeObject, objectKey } from '../../../api/object.ts';
 import { FIELD_MANAGER, SOURCE_UID_ANNOTATION } from '../../../api/ownership.ts';

@@ -5,6 +5,7 @@
 
 import type { ReceiverEntry, StoreEntry } from '../../../api/allowlists.ts';
 import { at } from '../../../api/fields.ts';
+import type { ObjectRef } from '../../../api/object.ts';
 import { type AccessRule, access as accessSchema } from '../../../api/v1alpha1/access.ts';
 import type { StoreSpec } from '../../../api/v1alpha1/dr-scenario-store.ts';
 import type { EgressEntry } from '../../../api/v1alpha1/dr-scenario-verification.ts';
@@ -194,10 +195,7 @@ function coversDestination(pattern: string, destination: string): boolean {
   );
 }
 
-interface Named {
-  readonly namespace?: string | undefined;
-  readonly name: string;
-}
+type Named = Pick<ObjectRef, 'namespace' | 'name'>;
 
 const coversObject = (patterns: readonly string[], { namespace = '', name }: Named): boolean =>
   patterns.some((pattern) =>

@@ -5,6 +5,7 @@
 
 import { arrayAt, textAt } from '../../../api/fields.ts';
 import { type KubeObject, type ObjectRef, refKey } from '../../../api/object.ts';
+import { isAllowed } from '../../../domain/data/volumes/provisioning.ts';
 import { classesOf, type NeededClass } from '../../../domain/executions/feasibility/feasibility-classes.ts';
 import { kindOf } from '../../../domain/objects/kinds.ts';
 import type { PodGroup } from '../../../domain/objects/point-format/pod-record.ts';
@@ -81,10 +82,9 @@ export class ClassesOfTarget {
     const topologies = arrayAt(object, 'allowedTopologies');
     if (kindOf(object) !== 'StorageClass.storage.k8s.io' || topologies.length === 0) return [];
     this.#nodes ??= this.#cluster.list(NODES, {}, signal);
-    const nodes = (await this.#nodes).items.map(({ metadata }) => metadata.labels ?? {});
+    const { items: nodes } = await this.#nodes;
     // Without any nodes the zones are unknown, and nodes may still be added.
-    if (nodes.length === 0 || topologies.some((term) => nodes.some((labels) => allows(term, labels))))
-      return [];
+    if (nodes.length === 0 || nodes.some((node) => isAllowed(node, object))) return [];
     return [
       {
         object: key,
@@ -95,13 +95,6 @@ export class ClassesOfTarget {
       },
     ];
   }
-}
-
-/** Whether all expressions of a term match (k8s.io/api core/v1 TopologySelectorTerm). */
-function allows(term: unknown, labels: Readonly<Record<string, string>>): boolean {
-  return arrayAt(term, 'matchLabelExpressions').every((expression) =>
-    arrayAt(expression, 'values').includes(labels[textAt(expression, 'key') ?? '']),
-  );
 }
 
 const describeTerm = (term: unknown): string =>
