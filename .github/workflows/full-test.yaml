@@ -52,6 +52,7 @@ jobs:
           - databases
           - helm
           - hooks
+          - everyday-restores
           - live-failover
           - install
           - mover

@@ -16,6 +16,9 @@ import { promisify } from 'node:util';
 /** Created by mkfs in every ext4 volume. */
 export const LOST_AND_FOUND = 'lost+found';
 
+/** In the top directory, while files are put back. */
+export const WORK_FOLDER = '.antipode-restore';
+
 const SLASH = Buffer.from('/');
 
 export const joined = (root: string, path: Buffer): Buffer => Buffer.concat([Buffer.from(root), path]);
@@ -73,6 +76,16 @@ export function ifAccessible<T>(read: () => T): T | undefined {
   } catch (error) {
     if (hasCode(error, 'ENOENT', 'ENOTDIR', 'EACCES', 'ESTALE', 'ENAMETOOLONG', 'ESRCH', 'EPERM'))
       return undefined;
+    throw error;
+  }
+}
+
+export function isPermitted(change: () => void): boolean {
+  try {
+    change();
+    return true;
+  } catch (error) {
+    if (hasCode(error, 'EPERM')) return false;
     throw error;
   }
 }

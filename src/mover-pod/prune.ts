@@ -2,7 +2,12 @@
 import { arrayAt, numberAt, textAt } from '../api/fields.ts';
 import { parseQuantity } from '../domain/base/quantity.ts';
 import { fromRfc3339 } from '../domain/base/time.ts';
-import { expiredSnapshots, POINT_TAG, type StoredSnapshot } from '../domain/data/mover/repository.ts';
+import {
+  expiredSnapshots,
+  POINT_TAG,
+  REPLACED_TAG,
+  type StoredSnapshot,
+} from '../domain/data/mover/repository.ts';
 import {
   type ForgetOperation,
   failure,
@@ -165,5 +170,5 @@ function parseSnapshot(snapshot: unknown): readonly StoredSnapshot[] {
   const [id, time] = [textAt(snapshot, 'id'), fromRfc3339(textAt(snapshot, 'time') ?? '')];
   return id === undefined || time === undefined
     ? []
-    : [{ id, time, point: tag(POINT_TAG), owner: tag(OWNER_TAG) }];
+    : [{ id, time, point: tag(POINT_TAG), owner: tag(OWNER_TAG), replacedBy: tag(REPLACED_TAG) }];
 }

@@ -13,8 +13,8 @@ import {
   type Entry,
   excludeOption,
   flush,
-  hasCode,
   isMostlyHoles,
+  isPermitted,
   joined,
   literalPattern,
   removeAll,
@@ -110,6 +110,8 @@ export async function restore(operation: RestoreOperation, place: RestorePlace):
   };
 }
 
+export const RESTORE_FLAGS = ['--sparse', '--exclude-xattr=security.selinux', '--no-lock', '--json'];
+
 interface Passes {
   /** These come first, and compare content. The whole pass then joins their hard links, and deletes other files. */
   readonly batches: readonly (readonly string[])[];
@@ -125,7 +127,7 @@ async function download(
   { root, skipped }: Volume,
   restic: Restic,
 ): Promise<ResticRun> {
-  const flags = [`--target=${root}`, '--sparse', '--exclude-xattr=security.selinux', '--no-lock', '--json'];
+  const flags = [`--target=${root}`, ...RESTORE_FLAGS];
   const others = [...skipped, ...(overlay?.paths ?? [])].map((path) => `/${path}`);
   const only = (included: readonly string[], excluded = others) =>
     [...included, ...excluded.map((path) => `!${literalPattern(path)}`)].map((one) => `--include=${one}`);
@@ -165,22 +167,18 @@ function markUnwritten({ code, fileErrors }: ResticRun, volume: Volume): void {
 }
 
 /** restic prints its summary only if it got through the whole snapshot. */
-const lacksOnlyOwners = ({ code, stopped, summary, fileErrors, wasChownRefused }: ResticRun): boolean =>
+export const lacksOnlyOwners = ({
+  code,
+  stopped,
+  summary,
+  fileErrors,
+  wasChownRefused,
+}: ResticRun): boolean =>
   wasChownRefused &&
   code === EXIT.failed &&
   stopped === undefined &&
   summary !== undefined &&
   fileErrors.length === 0;
-
-function isPermitted(change: () => void): boolean {
-  try {
-    change();
-    return true;
-  } catch (error) {
-    if (hasCode(error, 'EPERM')) return false;
-    throw error;
-  }
-}
 
 /**
  * Removes the files that restic would update wrongly in place. It does not separate files that are no longer
@@ -207,7 +205,7 @@ function unlinkForRecreation(
 const hasNoEntries = ({ summary }: ResticRun): boolean =>
   summary !== undefined && ['total_files', 'files_skipped'].every((field) => !numberAt(summary, field));
 
-const isDiskFull = ({ message }: FileError): boolean =>
+export const isDiskFull = ({ message }: FileError): boolean =>
   /no space left on device|disk quota exceeded/.test(message);
 
 /**

@@ -16,6 +16,7 @@ import { checkSlice, repairAround } from './check.ts';
 import { unlessOnlyLogged } from './logged.ts';
 import { backUpWithCopies, saveOverlay } from './overlay.ts';
 import { prune, unlessStaleIndex, withCurrentIndex } from './prune.ts';
+import { putBack } from './put-back.ts';
 import { restoreOrReplacement } from './replacement.ts';
 import { createRestic, type MoverContext } from './restic.ts';
 import { copySeed } from './seed.ts';
@@ -52,6 +53,10 @@ export async function runTask(
   const { scratchBytes, memoryBytes } = parsed.data;
   const place = { ...context, restic, volume, scratch, scratchBytes, memoryBytes, copies: new Map() };
   if (operation.kind === 'CheckSqlite') return checkSqlite(operation.paths, place);
+  if (operation.kind === 'PutBack') {
+    const keeper = createRestic({ ...parsed.data, connection: operation.keeper }, scratch, context);
+    return putBack(operation, { ...place, keeper });
+  }
   if (operation.kind === 'BackupOverlay') return saveOverlay(operation, place);
   if (operation.kind === 'Backup') {
     const copyWithoutParent = () => backUpWithCopies({ ...operation, parent: undefined }, place);

@@ -4,7 +4,7 @@
  */
 import { lstatSync, readdirSync, statfsSync, unlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { hasCode, LOST_AND_FOUND, type Volume } from './files.ts';
+import { hasCode, LOST_AND_FOUND, type Volume, WORK_FOLDER } from './files.ts';
 
 const NAMES: ReadonlySet<string> = new Set(['.snapshot', '~snapshot', '#snapshot', '.zfs']);
 /** The statfs types of NFS, CIFS, SMB2 and ZFS. */
@@ -29,7 +29,7 @@ export const asNewVolume = (root: string, declared: readonly string[] = []): Vol
 export const asSource = (root: string, declared: readonly string[] = []): Volume =>
   without(
     root,
-    declared,
+    [WORK_FOLDER, ...declared],
     (path) => FILE_SYSTEMS.has(statfsSync(root).type) || lstatSync(path).dev !== lstatSync(root).dev,
   );
 

@@ -7,6 +7,7 @@ import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
 import type { SetAsideVolume } from '../api/v1alpha1/dr-scenario-volumes.ts';
 import type { PvcDataState } from '../domain/data/volumes/pvc-data-state.ts';
 import type { PointManifest } from '../domain/objects/point-format/point.ts';
+import type { Observation } from '../domain/records/journal/reducer.ts';
 import type { Cluster } from '../system/kube/cluster.ts';
 import type { DryRunBudget, DryRunProgress } from './apply-outcome.ts';
 import type {
@@ -30,6 +31,7 @@ import type {
   HandOverState,
   Maintained,
   MoveStart,
+  PutBackRequest,
   SqliteCheck,
   SqliteCheckState,
   StagingProgress,
@@ -184,6 +186,8 @@ export interface Mover {
   discardVolume?(request: FillRequest, owner: ScenarioIdentity, signal: AbortSignal): Promise<void>;
   /** Does the next step of checking SQLite files with mover Pods. @throws KubeError, StoreError */
   checkSqlite?(request: SqliteCheck, owner: ScenarioIdentity, signal: AbortSignal): Promise<SqliteCheckState>;
+  /** Does the next step of putting files back into a live volume. @throws KubeError, StoreError */
+  putBack?(request: PutBackRequest, owner: ScenarioIdentity, signal: AbortSignal): Promise<Observation>;
   /** Lists, uploads and releases the pre-filled volumes that were set aside in a region. @throws KubeError, StoreError */
   tendSetAside?(request: Tending, scenario: ScenarioIdentity, signal: AbortSignal): Promise<SetAsideVolume[]>;
 }

@@ -6,8 +6,9 @@ import type { VolumesSpec } from '../api/v1alpha1/dr-scenario-volumes.ts';
 import type { Instant } from '../domain/base/time.ts';
 import type { Location } from '../domain/data/databases/online-backup.ts';
 import type { Rotation } from '../domain/data/mover/rotation.ts';
+import type { PutBackOperation } from '../domain/data/mover/task.ts';
 import type { Guard } from '../domain/data/points/last-good-data.ts';
-import type { PointVolume } from '../domain/objects/point-format/point.ts';
+import type { PointVolume, ResticCopy } from '../domain/objects/point-format/point.ts';
 import type { Cluster } from '../system/kube/cluster.ts';
 
 export interface MaintenanceTask {
@@ -82,6 +83,16 @@ export type SqliteCheckState =
   | { readonly kind: 'passed' }
   | { readonly kind: 'unavailable' }
   | { readonly kind: 'starting' | 'running' | 'failed'; readonly message: string };
+
+export interface PutBackRequest extends Pick<SqliteCheck, 'region' | 'point' | 'volumes'> {
+  /** The live PVC, and the Pods that use it. */
+  readonly claim: KubeObject;
+  readonly users: readonly KubeObject[];
+  readonly restic: ResticCopy;
+  readonly operation: Pick<PutBackOperation, 'id' | 'path' | 'source'>;
+  /** For an undo: the repository that has the replaced files, if that is known. */
+  readonly keptIn?: string | undefined;
+}
 
 export interface MoveStart {
   /** The copies of the newest recovery point, as they were captured. */

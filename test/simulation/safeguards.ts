@@ -506,7 +506,7 @@ export const SAFEGUARDS: Record<string, Safeguard> = {
   // Exposed by a prune Pod that runs after a newer copy, because its node was cut off or its operator was replaced.
   'prune-named-snapshots': {
     description: 'Pruning only the named snapshots',
-    edits: [{ file: 'src/domain/data/mover/repository.ts', from: 'named.has(id) && ', to: '' }],
+    edits: [{ file: 'src/domain/data/mover/repository.ts', from: 'named.has(one.id) && ', to: '' }],
   },
   // Exposed by a region's switchover while a dependent has an unconfirmed deletion.
   'group-admission': {

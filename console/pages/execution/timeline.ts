@@ -99,6 +99,7 @@ const NAMES: Readonly<Record<StepStatus['kind'], (subject: string) => string>> =
   Revert: (name) => `Roll back the promotion of ${name}`,
   Clone: (name) => `Test the replica of ${name}`,
   Fill: (pvc) => `Prepare a volume for ${shortName(pvc)}`,
+  PutBack: (pvc) => `Put files back into ${shortName(pvc)}`,
   Stop: () => 'Stop the Pods',
   Recapture: () => 'Capture the restored state',
   Swap: () => 'Swap the volumes',

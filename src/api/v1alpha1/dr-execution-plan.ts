@@ -129,6 +129,13 @@ export const plan = z.object({
       isDefault: flag.describe(
         'The weekly test that nobody asked for. It omits Pods that cannot wait for their isolation.',
       ),
+      database: z
+        .object({
+          objects: listOf(1024, textUpTo(600)).describe('Its PVCs and workloads.'),
+          connect: textUpTo(2048).describe('How to connect to it.'),
+        })
+        .optional()
+        .describe('With `spec.objects`: the database that is opened.'),
       data: testedData.optional().describe('The data that the test covers.'),
       ...testScope.shape,
       hasOnlyOperators: flag.describe(

@@ -45,6 +45,7 @@ const UNCHANGED = [
     'inPlace',
     'undo',
     'copyTo',
+    'path',
     'inspect',
     'group',
     'partOf',
@@ -99,7 +100,7 @@ export const drExecutionSpec = z
         'For a move: PVCs that may start empty because the recovery point lacks their data, as `namespace/name` in the source region. A Failover also names data outside PVCs here, as `namespace/workload/volume`. The execution is refused if one is missing from this list.',
       ),
     objects: exclude.describe(
-      "For a Restore: the objects to restore, as `Kind/namespace/name`. Missing objects are recreated with their dependencies: a workload's whole unit, or a namespace's contents. Existing objects are updated only if listed here; existing namespaces are never changed, and PVCs only with `inPlace`.",
+      "For a Restore: the objects to restore, as `Kind/namespace/name`. Missing objects are recreated with their dependencies: a workload's whole unit, or a namespace's contents. Existing objects are updated only if listed here; existing namespaces are never changed, and PVCs only with `inPlace` or `path`. For a Test with `keepFor`: the PVC of one database, which is then started alone, to be read. That is no DR test.",
     ),
     skipPreflight: optionalBoolean.describe(
       'For a Switchover or Failback: stop the application even if the last capture failed, DNS is not ready, or the target region appears to reject or lack capacity for it. For a Failover: do not wait for other scenarios, accept that replicators are promoted with data newer than the named recovery point, and leave a healthy source although the store is down or the target has conflicts. For a Restore: start although the preflight checks would fail.',
@@ -118,11 +119,20 @@ export const drExecutionSpec = z
     ),
     undo: objectName
       .optional()
-      .describe('With `inPlace`: swaps in the volumes that the DRExecution of this name replaced.'),
+      .describe('With `inPlace` or `path`: brings back the data that the DRExecution of this name replaced.'),
     copyTo: objectName
       .optional()
       .describe(
         'For a Restore of one PVC: restores its data into a new PVC of this name, in the same namespace.',
+      ),
+    path: textMatching(
+      /^(\/|(\/([^/.]|\.[^/.]|\.\.[^/])[^/]*)+)$/,
+      'must start at the top of the volume with a slash, and have no `.`, `..` or final slash',
+      { max: 4096 },
+    )
+      .optional()
+      .describe(
+        'For a Restore of one PVC: puts this file or folder back while the application runs. Files that were added since stay.',
       ),
     inspect: inspect.optional().describe('For an Inspect: what to read.'),
     approval: z
@@ -150,8 +160,9 @@ export const drExecutionSpec = z
         message: 'an execution cannot be changed: create another DRExecution instead',
       },
       {
-        rule: "(self.kind == 'Restore') == (has(self.objects) && size(self.objects) > 0)",
-        message: '`objects` is required for a Restore and not allowed for other kinds',
+        rule: "(has(self.objects) && size(self.objects) > 0) ? (self.kind == 'Restore' || (has(self.keepFor) && size(self.objects) == 1 && !has(self.group))) : self.kind != 'Restore'",
+        message:
+          '`objects` is required for a Restore and not allowed for other kinds, except one PVC for a Test with `keepFor`',
       },
       {
         rule: "(self.scenario == '*') == has(self.group)",
@@ -183,8 +194,13 @@ export const drExecutionSpec = z
         message: '`copyTo` needs exactly one PVC in `objects`, and excludes `inPlace`',
       },
       {
-        rule: "!has(self.undo) || (has(self.inPlace) && self.recoveryPoint == 'latest')",
-        message: '`undo` needs `inPlace`, and excludes `recoveryPoint`',
+        rule: "!has(self.path) || (self.kind == 'Restore' && !has(self.inPlace) && !has(self.copyTo) && has(self.objects) && size(self.objects) == 1)",
+        message:
+          '`path` needs a Restore with exactly one PVC in `objects`, and excludes `inPlace` and `copyTo`',
+      },
+      {
+        rule: "!has(self.undo) || ((has(self.inPlace) || has(self.path)) && self.recoveryPoint == 'latest')",
+        message: '`undo` needs `inPlace` or `path`, and excludes `recoveryPoint`',
       },
       {
         rule: "self.kind in ['Failover', 'Switchover', 'Failback'] || !has(self.acceptEmpty)",
@@ -229,6 +245,7 @@ const stepKind = z.enum([
   'Revert',
   'Clone',
   'Fill',
+  'PutBack',
   'Stop',
   'Swap',
   'Start',
@@ -240,7 +257,7 @@ const stepKind = z.enum([
 
 const step = z.object({
   id: nonEmptyText(600).describe(
-    'Step ID, derived from the plan: `prepare`, `close`, `capture`, `clear`, `open`, `restore/<unit>`, `verify`, `verify-data`, `dns/<hostname>`, `check/<name>`, `cleanup`, `report`, and for a rollback `withdraw` and `reopen`. A replicator has `prepare-demotion/<name>`, `demote/<name>`, `start-promotion/<name>`, `promote/<name>`, `revert/<name>` and `clone/<name>`. A restore of PVC data has `fill/<PVC>`, `stop`, `swap` and `start`. A Restore ends with `recapture`. A group has `scenario/<namespace>/<name>`, and in a planned move a check for each set of connected scenarios.',
+    'Step ID, derived from the plan: `prepare`, `close`, `capture`, `clear`, `open`, `restore/<unit>`, `verify`, `verify-data`, `dns/<hostname>`, `check/<name>`, `cleanup`, `report`, and for a rollback `withdraw` and `reopen`. A replicator has `prepare-demotion/<name>`, `demote/<name>`, `start-promotion/<name>`, `promote/<name>`, `revert/<name>` and `clone/<name>`. A restore of PVC data has `fill/<PVC>`, `stop`, `swap` and `start`, or `put-back/<PVC>`. A Restore ends with `recapture`. A group has `scenario/<namespace>/<name>`, and in a planned move a check for each set of connected scenarios.',
   ),
   kind: stepKind.describe('Step type. Close and Open fence and unfence a region.'),
   phase: stepPhase.describe('Step phase.'),
@@ -279,7 +296,7 @@ const step = z.object({
   token: messageText
     .optional()
     .describe(
-      "Internal: for a replicator's steps: the proof of the demotion, which the promotion needs. For a Fill step: its volume. For a Scenario step: its DRExecution. For a Capture, Verify or Withdraw step: its evidence.",
+      "Internal: for a replicator's steps: the proof of the demotion, which the promotion needs. For a Fill step: its volume. For a PutBack step: the repository with the replaced files. For a Scenario step: its DRExecution. For a Capture, Verify or Withdraw step: its evidence.",
     ),
   waived: messageText
     .optional()

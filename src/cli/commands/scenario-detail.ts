@@ -6,6 +6,7 @@ import { type DivergenceStatus, type FenceStatus } from '../../api/v1alpha1/dr-s
 import type { ReplicatorStatus } from '../../api/v1alpha1/dr-scenario-replicators.ts';
 import { type RetainedVolume } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { hasEnded } from '../../domain/records/journal/ended.ts';
+import { isDrTest } from '../../domain/records/journal/plan-kind.ts';
 import {
   directionOf,
   type ExecutionObject,
@@ -57,7 +58,7 @@ export interface ScenarioDetail {
 export function detailOf(scenario: ScenarioObject, facts: OverviewFacts): ScenarioDetail {
   const surveyed = gatherScenarioFacts(scenario, facts);
   const [lastTest] = facts.executions
-    .filter((one) => one.spec.scenario === scenario.name && one.spec.kind === 'Test' && hasEnded(one))
+    .filter((one) => one.spec.scenario === scenario.name && isDrTest(one.spec) && hasEnded(one))
     .toSorted((a, b) => (b.status.finishedAt ?? '').localeCompare(a.status.finishedAt ?? ''));
   const { gates, divergence, retainedVolumes, replicators } = scenario.status;
   const line = lineOf(surveyed);

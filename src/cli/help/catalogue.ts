@@ -180,11 +180,16 @@ export const CATALOGUE: Readonly<Record<string, Readonly<Record<string, Entry>>>
       ['Save a deleted file', 'download shop shop/uploads invoices/42.pdf --at "2h ago"'],
     ],
     restore: [
-      'Restore objects or PVCs in the active region',
+      'Restore objects, files or PVCs in the active region',
       ['Restore one object', 'restore shop ConfigMap/shop/settings -n dr --at "2h ago"'],
+      ['Put a file back', 'restore shop pvc/shop/uploads -n dr --path invoices/42.pdf --at "2h ago"'],
       ["Replace a PVC's data", 'restore shop pvc/shop/uploads -n dr --in-place --at "2h ago"'],
     ],
-    undo: ['Undo an in-place restore', ['Use the name that restore printed', 'undo EXECUTION -n dr']],
+    'open-database': [
+      'Start one database as it was, isolated',
+      ['Read a dropped table', 'open-database shop shop-data/data-db-0 -n dr --at "2h ago"'],
+    ],
+    undo: ['Undo a restore of files or PVCs', ['Use the name that restore printed', 'undo EXECUTION -n dr']],
   },
   'Recover without the operator': {
     recover: [

@@ -14,10 +14,10 @@ export function summaryOf(report: ExecutionRecord): string {
     ['requester', describeRequester(report)],
     ['reason', execution.reason],
     ['result', outcome.message],
-    // A Restore loses no data. Its result message gives the age of the objects.
+    // An execution for chosen objects loses no data. Its result message names their point.
     [
       execution.kind === 'Test' ? 'would lose' : 'lost',
-      execution.kind === 'Restore' ? undefined : outcome.lost && against(outcome.lost, objectives.rpo),
+      execution.objects !== undefined ? undefined : outcome.lost && against(outcome.lost, objectives.rpo),
     ],
     ['took', outcome.took && against(outcome.took, objectives.rto)],
     ['outage', outcome.outage],

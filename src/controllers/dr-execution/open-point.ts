@@ -123,7 +123,8 @@ export async function openPoint(pass: Pass, signal: AbortSignal, stepId?: string
   cache.point.opened = { ...point, storeProblem: stored.storeProblem };
   if (execution.spec.kind === 'Restore' && (objects ?? leaveOut) !== undefined)
     cache.point.allVolumes = pointToRestore(stored, { exclude, excludeKinds }, transforms).manifest.volumes;
-  cache.point.overwrites = objects && new Set(keysNamed(objects, reading.value, transforms));
+  if (execution.spec.kind === 'Restore')
+    cache.point.overwrites = objects && new Set(keysNamed(objects, reading.value, transforms));
   return { kind: 'open', point: cache.point.opened };
 }
 

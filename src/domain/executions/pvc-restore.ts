@@ -1,4 +1,4 @@
-/** Plans and describes a Restore that replaces the data of existing PVCs, or copies one. Pure. */
+/** Plans and describes a Restore that replaces the data of existing PVCs, copies one, or puts files back. Pure. */
 import { parseRefKey } from '../../api/object.ts';
 import type { DRExecutionSpec, DRExecutionStatus, StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { firstFew } from '../base/first-few.ts';
@@ -12,10 +12,10 @@ import { hasBegun, hasSucceeded } from '../records/journal/rollback.ts';
 import { pendingStep, type StepKind, subjectOf } from '../records/journal/step-kinds.ts';
 import type { ExecutionObject, ScenarioObject } from '../records/scenario/facts.ts';
 
-type PvcRequest = Pick<DRExecutionSpec, 'inPlace' | 'copyTo' | 'undo'>;
+type PvcRequest = Pick<DRExecutionSpec, 'inPlace' | 'copyTo' | 'path' | 'undo'>;
 
-export const restoresPvcData = ({ inPlace, copyTo }: PvcRequest): boolean =>
-  inPlace === true || copyTo !== undefined;
+export const restoresPvcData = ({ inPlace, copyTo, path }: PvcRequest): boolean =>
+  inPlace === true || (copyTo ?? path) !== undefined;
 
 /** Its record in the region must fit into one ConfigMap. */
 const MAX_PVCS = 64;
@@ -50,22 +50,26 @@ export function whyNotWholeDatabase(
 
 /** @returns the steps, or why there are none */
 export function pvcRestoreSteps(
-  { inPlace, undo }: PvcRequest,
+  { inPlace, path, undo }: PvcRequest,
   keys: readonly string[],
   manifest: PointManifest,
 ): readonly StepStatus[] | string {
   if (keys.length > MAX_PVCS)
     return `spec.objects has more than ${MAX_PVCS} PVCs: restore them in several executions`;
+  const isSwappedBack = inPlace === true && undo !== undefined;
   const [problem] = keys.flatMap((key) =>
-    undo !== undefined && key.startsWith('PersistentVolumeClaim/') ? [] : (whyNoFiles(key, manifest) ?? []),
+    isSwappedBack && key.startsWith('PersistentVolumeClaim/') ? [] : (whyNoFiles(key, manifest) ?? []),
   );
+  if (path !== undefined && keys.length > 1) return 'spec.objects matches several PVCs: name exactly one';
+  if (path !== undefined)
+    return problem ?? [pendingStep('Prepare'), pendingStep('PutBack', keys[0]), pendingStep('Recapture')];
   const swapping: readonly StepKind[] = inPlace === true ? ['Stop', 'Swap', 'Start', 'Recapture'] : [];
   const fills = [...new Set(keys)].map((key) => pendingStep('Fill', key));
   return problem ?? [pendingStep('Prepare'), ...fills, ...swapping.map((kind) => pendingStep(kind))];
 }
 
 export const restoredPvcKeys = (steps: readonly StepStatus[] = []): readonly string[] =>
-  steps.filter(({ kind }) => kind === 'Fill').map(subjectOf);
+  steps.filter(({ kind }) => kind === 'Fill' || kind === 'PutBack').map(subjectOf);
 
 /** The PVCs whose volume was replaced on request since a time, which is therefore no sign of a mistake. */
 export const pvcsReplacedSince = (
@@ -95,12 +99,17 @@ export function describePvcRestore(
   const pvcs = firstFew(restoredPvcKeys(steps).map(pvcNameFromKey), 5);
   const data =
     spec.undo === undefined ? `the data of ${plan.recoveryPoint}` : `the data that ${spec.undo} replaced`;
+  const undo = `kubectl dr undo ${name} -n ${namespace}`;
+  if (spec.path !== undefined)
+    return hasSucceeded(steps, 'PutBack')
+      ? `${spec.path} in ${pvcs} has ${data}: ${steps.find(({ kind }) => kind === 'PutBack')?.message}. To undo this: ${undo}`
+      : `${describeInterruption(steps)}${hasBegun(steps, 'PutBack') ? `. To undo those: ${undo}` : ''}`;
   if (spec.copyTo !== undefined)
     return hasSucceeded(steps, 'Fill')
       ? `restored ${data} as PVC ${spec.copyTo}, beside ${pvcs} in ${plan.recoveryRegion}. The copy is not protected until a workload mounts it; delete it when you are done`
       : `${pvcs} is unchanged`;
   if (hasSucceeded(steps, 'Swap'))
-    return `restored ${data} into ${pvcs}. To get the replaced data back: kubectl dr undo ${name} -n ${namespace}`;
+    return `restored ${data} into ${pvcs}. To get the replaced data back: ${undo}`;
   return hasSucceeded(steps, 'Start') || !hasBegun(steps, 'Stop')
     ? `the data of ${pvcs} is unchanged`
     : `the data of ${pvcs} is retained, but the Pods may still be stopped. kubectl dr status shows what keeps them from starting on the original volumes`;
@@ -109,6 +118,7 @@ export function describePvcRestore(
 /** Says what becomes of the PVCs if the execution ends early. The region's cleanup does the rest. */
 export function describeInterruption(steps: readonly StepStatus[]): string {
   const pvcs = firstFew(restoredPvcKeys(steps).map(pvcNameFromKey), 5);
+  if (hasBegun(steps, 'PutBack')) return `any files that were put back into ${pvcs} are whole`;
   if (!hasBegun(steps, 'Stop')) return `the data of ${pvcs} is unchanged`;
   if (!hasSucceeded(steps, 'Swap'))
     return `the swap is being rolled back, so ${pvcs} gets its original data back`;
@@ -122,12 +132,17 @@ export function excludedPathWarnings(key: string, paths: readonly string[] = [])
   return paths.length === 0 ? [] : [warning];
 }
 
-/** What a user confirms before an in-place restore. */
+/** What a user confirms before an in-place restore, or before any undo. */
 export function inPlaceConsequences(
-  { objects = [], undo }: Pick<DRExecutionSpec, 'objects' | 'undo'>,
+  { objects = [], path, undo }: Pick<DRExecutionSpec, 'objects' | 'path' | 'undo'>,
   { status }: Pick<ScenarioObject, 'status'>,
 ): readonly string[] {
   const pvcs = objects.map(pvcNameFromKey);
+  if (path !== undefined)
+    return [
+      `the files that ${undo} replaced at ${path} in ${pvcs.join()} return, and those that it added are removed`,
+      'other files stay, no Pod is stopped, and this can be undone too',
+    ];
   const excluded = (status.volumes ?? [])
     .filter(({ claim }) => undo === undefined && pvcs.includes(pvcNameFromKey(claim)))
     .flatMap(({ claim, excludedPaths }) => excludedPathWarnings(claim, excludedPaths));
@@ -145,12 +160,14 @@ export function inPlaceConsequences(
   ];
 }
 
-/** @returns the request that undoes an in-place restore, or undefined if it has replaced no volume */
+/** @returns the request that undoes a restore of PVC data, or undefined if it has replaced nothing */
 export function undoRequest(
   execution: Pick<ExecutionObject, 'name' | 'spec' | 'status'>,
-): Pick<DRExecutionSpec, 'scenario' | 'kind' | 'objects' | 'inPlace' | 'undo'> | undefined {
+): Pick<DRExecutionSpec, 'scenario' | 'kind' | 'objects' | 'inPlace' | 'path' | 'undo'> | undefined {
   const { name, spec, status } = execution;
-  if (!hasSucceeded(status.steps ?? [], 'Swap')) return undefined;
-  const objects = [...restoredPvcKeys(status.steps)];
-  return { scenario: spec.scenario, kind: 'Restore', objects, inPlace: true, undo: name };
+  const { steps = [] } = status;
+  const objects = [...restoredPvcKeys(steps)];
+  const request = { scenario: spec.scenario, kind: 'Restore', objects, undo: name } as const;
+  if (hasBegun(steps, 'PutBack')) return { ...request, path: spec.path };
+  return hasSucceeded(steps, 'Swap') ? { ...request, inPlace: true } : undefined;
 }

@@ -61,7 +61,7 @@ export type DrTestPointOptions = Pick<
   DrTest,
   'id' | 'namespaces' | 'customResources' | 'copyFromNamespace' | 'guard' | 'peers' | 'allowEgress'
 > &
-  Partial<Pick<DrTest, 'withoutIsolation' | 'isDefault'>> & {
+  Partial<Pick<DrTest, 'withoutIsolation' | 'isDefault' | 'database'>> & {
     readonly databases?: DatabasesSpec | undefined;
   };
 

@@ -29,10 +29,11 @@ export function pointToRestore(
   drTest?: DrTestPointOptions,
 ): TransformedPoint {
   const point = withCrdsFirst(withRunningTemplates(stored));
+  const objects = drTest?.database?.objects;
   const view =
     drTest === undefined
       ? wantedPoint(point, leavingOut, transforms)
-      : drTestPoint(chosenPoint(point, leavingOut, transforms), drTest, transforms);
+      : drTestPoint(chosenPoint(point, { ...leavingOut, objects }, transforms), drTest, transforms);
   return { ...view, read: stored.read };
 }
 

@@ -93,10 +93,24 @@ function measuredOf(report: ExecutionReport | undefined): Pick<ExecutionRecord, 
 
 function requestOf(
   { namespace = '', name, uid = '' }: ObjectMeta,
-  { scenario, kind, recoveryPoint, objects, leaveOut, acceptEmpty, reason, from, group }: DRExecutionSpec,
+  {
+    scenario,
+    kind,
+    recoveryPoint,
+    objects,
+    path,
+    leaveOut,
+    acceptEmpty,
+    reason,
+    from,
+    group,
+  }: DRExecutionSpec,
 ): ExecutionRecord['execution'] {
   const request = { namespace, name, uid, scenario, kind, recoveryPoint, reason };
-  return { ...request, ...definedFields({ from, region: group?.region, objects, leaveOut, acceptEmpty }) };
+  return {
+    ...request,
+    ...definedFields({ from, region: group?.region, objects, path, leaveOut, acceptEmpty }),
+  };
 }
 
 /** The first field manager of the spec is the client that created the object. */
@@ -199,12 +213,13 @@ type Report = NonNullable<DRExecutionStatus['report']>;
 
 /**
  * Compares an execution's results with the scenario's RPO and RTO.
- * Empty for a Restore or a rollback, to which the objectives do not apply.
+ * Empty for a Restore, an opened database or a rollback, to which the objectives do not apply.
  */
 function objectivesOf(status: DRExecutionStatus): ExecutionRecord['objectives'] {
   const { phase, plan, report, steps = [] } = status;
   const objectives = wasAborted(status) ? undefined : plan?.objectives;
   if (plan === undefined || objectives === undefined || report === undefined || isRestore(plan)) return {};
+  if (plan.drill?.database !== undefined) return {};
   // A test in which a check failed still shows how long a failover would have taken.
   const isRestored =
     plan.drill !== undefined && steps.every((step) => step.kind !== 'Restore' || step.phase === 'Succeeded');

@@ -66,7 +66,11 @@ const execution = z.object({
   recoveryPoint: text.describe('The requested recovery point: a name, or `latest`.'),
   region: text.optional().describe('For many scenarios, where `scenario` is `*`: their region.'),
   from: text.optional().describe('The region that the application was requested to leave.'),
-  objects: z.array(text).optional().describe('Objects requested for a Restore.'),
+  objects: z
+    .array(text)
+    .optional()
+    .describe('Objects requested for a Restore, or the PVC of an opened database.'),
+  path: text.optional().describe('The file or folder that was put back.'),
   acceptEmpty: z.array(text).optional().describe('Volumes that were allowed to start empty.'),
   leaveOut: z.array(text).optional().describe('Objects excluded on request.'),
   reason: text.describe('The reason that the requester gave.'),

@@ -1,5 +1,7 @@
 /** Text shared by the report's HTML page and the CLI. Pure. */
+
 import { FIELD_MANAGER } from '../../api/ownership.ts';
+import { opensDatabase } from '../../domain/records/journal/plan-kind.ts';
 import type { ExecutionRecord, ReportObjective } from './report.ts';
 
 const OUTCOMES: Readonly<Record<string, string>> = {
@@ -16,7 +18,8 @@ export function headline({ execution, outcome }: ExecutionRecord): string {
       ? 'was rolled back: the application stays in its original region'
       : (OUTCOMES[outcome.phase] ?? outcome.phase);
   const isPartial = outcome.phase === 'Failed' && outcome.serving !== undefined;
-  return `${execution.kind} of ${execution.region ?? execution.scenario} ${ended}${isPartial ? ' in part: Pods are ready' : ''}`;
+  const what = opensDatabase(execution) ? 'Opening a database' : execution.kind;
+  return `${what} of ${execution.region ?? execution.scenario} ${ended}${isPartial ? ' in part: Pods are ready' : ''}`;
 }
 
 /** Describes who requested the execution. */

@@ -398,6 +398,7 @@ export const executionStatus: Whole<DRExecutionStatus> = {
       transformsChecksum: '0123abcd',
       withoutOperator: ['Queue.tools.example'],
       hasOnlyOperators: true,
+      database: { objects: ['StatefulSet.apps/shop/db'], connect: 'kubectl exec' },
       isDefault: true,
       omitted: 'Ingress',
       lastProven: point.name,

@@ -8,6 +8,7 @@ import { APPLICATION_ACTIONS } from './applications.ts';
 import { DAMAGE_ACTIONS } from './damage.ts';
 import { DATABASE_ACTIONS } from './database.ts';
 import { DELETION_ACTIONS } from './deletions.ts';
+import { EVERYDAY_RESTORE_ACTIONS } from './everyday-restores.ts';
 import { EXECUTION_ACTIONS } from './executions.ts';
 import { FAILING_SOURCE_ACTIONS } from './failing-source.ts';
 import { IDENTITY_ACTIONS } from './identity.ts';
@@ -24,6 +25,7 @@ import { STANDBY_ACTIONS } from './standby.ts';
 
 export const ACTIONS: Actions = {
   ...EXECUTION_ACTIONS,
+  ...EVERYDAY_RESTORE_ACTIONS,
   ...PROTECTION_ACTIONS,
   ...APPLICATION_ACTIONS,
   ...ADMINISTRATION_ACTIONS,

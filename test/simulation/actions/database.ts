@@ -60,6 +60,6 @@ export const DATABASE_ACTIONS: Actions = {
 export const WITH_DATABASE: readonly string[] = [
   ...Object.keys(DATABASE_ACTIONS),
   ...OPERATIONS,
-  ...'capture failback undo region-failover region-switchover cancel'.split(' '),
+  ...'capture open-database failback undo region-failover region-switchover cancel'.split(' '),
   ...'outage partition flaky kill freeze fail-a-write disaster'.split(' '),
 ];

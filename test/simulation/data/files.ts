@@ -10,6 +10,7 @@
 import { basename } from 'node:path/posix';
 import { crc32 } from 'node:zlib';
 import { type ContentSample, SAMPLE_SIZE } from '../../../src/domain/objects/point-format/copy-records.ts';
+import { WORK_FOLDER } from '../../../src/mover-pod/files.ts';
 import type { DiskFile, Files } from './disk.ts';
 import { digestOf } from './records.ts';
 
@@ -25,7 +26,7 @@ export const sizeOf = (items: Iterable<{ readonly bytes: number }>): number =>
 
 /** The files outside `skipped` and `lost+found`, in restic's order: `a/z` comes before `a.txt`. */
 export function walk(files: Files, skipped: readonly string[] = []): Files {
-  const folders = ['lost+found', ...skipped];
+  const folders = ['lost+found', WORK_FOLDER, ...skipped];
   return new Map(
     [...files]
       .filter(([path]) => !folders.some((folder) => `${path}/`.startsWith(`${folder}/`)))

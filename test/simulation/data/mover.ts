@@ -3,6 +3,7 @@ import { parseJson } from '../../../src/api/fields.ts';
 import { minutes } from '../../../src/domain/base/time.ts';
 import {
   bucketTask,
+  type Connection,
   failure,
   type MoverResult,
   type MoverTask,
@@ -21,6 +22,7 @@ import { backUp, saveOverlay, unlessOnlyLogged } from './backup.ts';
 import type { Bucket } from './bucket.ts';
 import type { Disk } from './disk.ts';
 import { checkSlice, prune, repairAround } from './maintenance.ts';
+import { putBack } from './put-back.ts';
 import { repositoryAt } from './repository.ts';
 import { type Need, Restic, type Stages } from './restic.ts';
 import { restore } from './restore.ts';
@@ -104,9 +106,10 @@ function startTask(
     container.after(STAGE_MILLIS.high, () => answer(failure('InvalidTask', 'the task cannot be parsed')));
     return () => undefined;
   }
-  const { url, password } = task.connection;
   const hostname = container.environment['HOSTNAME'] ?? container.podName;
-  const restic = new Restic(repositoryAt(bucket, url), { password, hostname, scheduler, dice });
+  const connect = ({ url, password }: Connection) =>
+    new Restic(repositoryAt(bucket, url), { password, hostname, scheduler, dice });
+  const restic = connect(task.connection);
   const [startedAt, disk] = [
     scheduler.now,
     container.disks.get(`${WORK_DIRECTORY}/${volumeMountOf(task.volumeIndex)}`),
@@ -117,11 +120,16 @@ function startTask(
       deps.onCopy?.(disk, result.snapshot, startedAt, task.operation);
     answer(result);
   };
-  runStages(stagesOf(task, container, restic), timeoutOf(task), container, deps, end);
+  runStages(stagesOf(task, container, restic, connect), timeoutOf(task), container, deps, end);
   return () => end(failure('Interrupted', 'the Pod was stopped'));
 }
 
-function* stagesOf({ operation, volumeIndex }: MoverTask, { disks }: Container, restic: Restic): Stages {
+function* stagesOf(
+  { operation, volumeIndex }: MoverTask,
+  { disks }: Container,
+  restic: Restic,
+  connect: (connection: Connection) => Restic,
+): Stages {
   const mounted = (name: string): Disk => {
     const disk = disks.get(`${WORK_DIRECTORY}/${name}`);
     if (disk === undefined) throw new MoverError(failure('ResticFailed', `ENOENT: ${name} is not mounted`));
@@ -146,6 +154,8 @@ function* stagesOf({ operation, volumeIndex }: MoverTask, { disks }: Container, 
       const seed = operation.hasSeed ? mounted(PATHS.seed) : undefined;
       return yield* restore(operation, mounted(volumeMountOf(volumeIndex)), seed, restic);
     }
+    case 'PutBack':
+      return yield* putBack(operation, mounted(PATHS.volume), restic, connect(operation.keeper));
     case 'Check':
       return yield* checkSlice(operation.slice, restic);
     case 'Forget':

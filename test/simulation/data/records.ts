@@ -24,6 +24,7 @@ const record = z.discriminatedUnion('kind', [
     point: z.string(),
     owner: z.string(),
     replaces: z.string().optional(),
+    replacedBy: z.string().optional(),
     overlayOf: z.string().optional(),
     /** The pack that stands for the directory listings. */
     tree: z.string(),

@@ -147,7 +147,7 @@ export function storedCopies(bucket: Bucket): StoredCopy[] {
     const all = repository.all('snapshots').toSorted((a, b) => a.time - b.time);
     const overlays = new Map(all.map((one) => [one.overlayOf, one]));
     return all
-      .filter(({ overlayOf }) => overlayOf === undefined)
+      .filter(({ overlayOf, replacedBy }) => (overlayOf ?? replacedBy) === undefined)
       .map((base) => {
         const overlay = overlays.get(base.id);
         if (overlay === undefined) return base;

@@ -135,9 +135,10 @@ export class Restic {
   /** Writes the index and the snapshot of an upload. @returns the snapshot's ID */
   commit(
     { files, tree, packs, added }: Upload,
-    { point, owner, time, replaces, overlayOf }: Omit<RecordOf<'snapshots'>, keyof Upload | 'kind' | 'nonce'>,
+    tags: Omit<RecordOf<'snapshots'>, keyof Upload | 'kind' | 'nonce'>,
   ): string {
     const { repository } = this;
+    const { point, owner, time, replaces, replacedBy, overlayOf } = tags;
     const nonce = this.#caller.dice.next();
     if (added.length > 0) repository.write({ kind: 'index', packs: added });
     return repository.write({
@@ -147,6 +148,7 @@ export class Restic {
       point,
       owner,
       replaces,
+      replacedBy,
       overlayOf,
       tree,
       packs,

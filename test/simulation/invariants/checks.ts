@@ -22,6 +22,8 @@ export const CHECKS = {
   'loss-above-limit': 'Green means recoverable',
   'confirmation-ignored': 'Green means recoverable',
   'damage-not-noticed': 'Green means recoverable',
+  'opened-database-counts': 'Green means recoverable',
+  'wrong-files-put-back': 'Good data is kept',
   'last-copy-destroyed': 'Good data is kept',
   'last-write-destroyed': 'Good data is kept',
   'prefill-given-up': 'Good data is kept',

@@ -21,6 +21,7 @@ import { noteDamage } from './damage.ts';
 import { checkDatabase, watchServing } from './database.ts';
 import { checkDnsEdits } from './dns.ts';
 import { watchEffects } from './effects.ts';
+import { watchEverydayRestores } from './everyday-restores.ts';
 import { checkBindings, checkSharedController } from './fences.ts';
 import { checkGlance } from './glance.ts';
 import { checkGroup } from './groups.ts';
@@ -189,6 +190,7 @@ export function monitor(world: World): Stopwatch {
   watchPointRemovals(world);
   watchEffects(world);
   watchRestores(world);
+  watchEverydayRestores(world);
   watchObjects(world);
   watchRollbacks(world);
   watchLastWrites(world);

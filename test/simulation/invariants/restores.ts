@@ -22,7 +22,9 @@ function checkResult(world: World, { metadata, spec, status }: Execution): void 
     | Scenario
     | undefined;
   if (scenario?.status?.phase !== 'Protected') return;
-  const changes = (status?.steps ?? []).filter(({ kind }) => kind === 'Swap' || kind === 'Restore');
+  const changes = (status?.steps ?? []).filter(({ kind }) =>
+    ['Swap', 'Restore', 'PutBack'].includes(kind ?? ''),
+  );
   const capturedAt = newestPointAt(scenario) + 2 * world.faults.maxSkewMillis;
   world.judge(
     'restore-not-captured',

@@ -1,4 +1,5 @@
 /** Copies leave an application its volumes, its node's attachments and the space in its pool. */
+import { parseJson, textAt } from '../../../src/api/fields.ts';
 import type { ModelCluster } from '../kubernetes/cluster.ts';
 import { OBSTACLES } from '../kubernetes/controllers/pod-scheduler.ts';
 import { keyOf, type Pod } from '../kubernetes/objects.ts';
@@ -67,6 +68,13 @@ function writableDisks({ pod: { spec }, volumes }: VolumeUser): string[] {
   return volumes.filter((volume) => claims.includes(volume.spec.claimRef?.name)).map(diskIdOf);
 }
 
+/** A user has asked for that, and everyday-restores.ts checks what it writes. */
+function putsFilesBack({ api }: ModelCluster, { metadata, spec }: Pod): boolean {
+  const [name = ''] = (spec.volumes ?? []).flatMap((volume) => textAt(volume, 'secret', 'secretName') ?? []);
+  const task = textAt(api.get('Secret', metadata.namespace ?? '', name), 'data', 'task.json') ?? '';
+  return textAt(parseJson(Buffer.from(task, 'base64').toString()), 'operation', 'kind') === 'PutBack';
+}
+
 /** Attachment is exclusive only between nodes, so nothing else keeps a mover from writing under an application. */
 export function checkHandOver(world: Pick<World, 'judge'>, region: ModelCluster): void {
   const running = new Set(region.runningPods());
@@ -76,6 +84,7 @@ export function checkHandOver(world: Pick<World, 'judge'>, region: ModelCluster)
     world.judge(
       'volume-not-free',
       writableDisks(mover).some((disk) => inProduction.has(disk)) &&
+        !putsFilesBack(region, mover.pod) &&
         `${keyOf(mover.pod)} in ${region.name} can write to a volume of a running application`,
     );
 }

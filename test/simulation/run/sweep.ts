@@ -34,6 +34,11 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
     before: ['edit-settings login'],
     steps: ['restore-objects team-a/login ConfigMap/login/settings'],
   },
+  'put-back': {
+    setup: '',
+    steps: ['put-back team-a/login data'],
+    only: /:(pods|persistentvolume|configmaps|drexecutions)/,
+  },
   undo: {
     setup: 'binding=WaitForFirstConsumer',
     before: ['restore-in-place team-a/login', 'expect-unattended'],

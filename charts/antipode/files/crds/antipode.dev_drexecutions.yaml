@@ -77,10 +77,10 @@ spec:
             spec:
               description: Desired state.
               x-kubernetes-validations:
-                - rule: self.scenario == oldSelf.scenario && self.kind == oldSelf.kind && self.recoveryPoint == oldSelf.recoveryPoint && self.reason == oldSelf.reason && has(self.leaveOut) == has(oldSelf.leaveOut) && (!has(self.leaveOut) || self.leaveOut == oldSelf.leaveOut) && has(self.acceptEmpty) == has(oldSelf.acceptEmpty) && (!has(self.acceptEmpty) || self.acceptEmpty == oldSelf.acceptEmpty) && has(self.objects) == has(oldSelf.objects) && (!has(self.objects) || self.objects == oldSelf.objects) && has(self.approval) == has(oldSelf.approval) && (!has(self.approval) || self.approval == oldSelf.approval) && has(self.requestedBy) == has(oldSelf.requestedBy) && (!has(self.requestedBy) || self.requestedBy == oldSelf.requestedBy) && has(self.from) == has(oldSelf.from) && (!has(self.from) || self.from == oldSelf.from) && has(self.skipPreflight) == has(oldSelf.skipPreflight) && (!has(self.skipPreflight) || self.skipPreflight == oldSelf.skipPreflight) && has(self.keep) == has(oldSelf.keep) && (!has(self.keep) || self.keep == oldSelf.keep) && has(self.keepFor) == has(oldSelf.keepFor) && (!has(self.keepFor) || self.keepFor == oldSelf.keepFor) && has(self.keepFailedFor) == has(oldSelf.keepFailedFor) && (!has(self.keepFailedFor) || self.keepFailedFor == oldSelf.keepFailedFor) && has(self.inPlace) == has(oldSelf.inPlace) && (!has(self.inPlace) || self.inPlace == oldSelf.inPlace) && has(self.undo) == has(oldSelf.undo) && (!has(self.undo) || self.undo == oldSelf.undo) && has(self.copyTo) == has(oldSelf.copyTo) && (!has(self.copyTo) || self.copyTo == oldSelf.copyTo) && has(self.inspect) == has(oldSelf.inspect) && (!has(self.inspect) || self.inspect == oldSelf.inspect) && has(self.group) == has(oldSelf.group) && (!has(self.group) || self.group == oldSelf.group) && has(self.partOf) == has(oldSelf.partOf) && (!has(self.partOf) || self.partOf == oldSelf.partOf)
+                - rule: self.scenario == oldSelf.scenario && self.kind == oldSelf.kind && self.recoveryPoint == oldSelf.recoveryPoint && self.reason == oldSelf.reason && has(self.leaveOut) == has(oldSelf.leaveOut) && (!has(self.leaveOut) || self.leaveOut == oldSelf.leaveOut) && has(self.acceptEmpty) == has(oldSelf.acceptEmpty) && (!has(self.acceptEmpty) || self.acceptEmpty == oldSelf.acceptEmpty) && has(self.objects) == has(oldSelf.objects) && (!has(self.objects) || self.objects == oldSelf.objects) && has(self.approval) == has(oldSelf.approval) && (!has(self.approval) || self.approval == oldSelf.approval) && has(self.requestedBy) == has(oldSelf.requestedBy) && (!has(self.requestedBy) || self.requestedBy == oldSelf.requestedBy) && has(self.from) == has(oldSelf.from) && (!has(self.from) || self.from == oldSelf.from) && has(self.skipPreflight) == has(oldSelf.skipPreflight) && (!has(self.skipPreflight) || self.skipPreflight == oldSelf.skipPreflight) && has(self.keep) == has(oldSelf.keep) && (!has(self.keep) || self.keep == oldSelf.keep) && has(self.keepFor) == has(oldSelf.keepFor) && (!has(self.keepFor) || self.keepFor == oldSelf.keepFor) && has(self.keepFailedFor) == has(oldSelf.keepFailedFor) && (!has(self.keepFailedFor) || self.keepFailedFor == oldSelf.keepFailedFor) && has(self.inPlace) == has(oldSelf.inPlace) && (!has(self.inPlace) || self.inPlace == oldSelf.inPlace) && has(self.undo) == has(oldSelf.undo) && (!has(self.undo) || self.undo == oldSelf.undo) && has(self.copyTo) == has(oldSelf.copyTo) && (!has(self.copyTo) || self.copyTo == oldSelf.copyTo) && has(self.path) == has(oldSelf.path) && (!has(self.path) || self.path == oldSelf.path) && has(self.inspect) == has(oldSelf.inspect) && (!has(self.inspect) || self.inspect == oldSelf.inspect) && has(self.group) == has(oldSelf.group) && (!has(self.group) || self.group == oldSelf.group) && has(self.partOf) == has(oldSelf.partOf) && (!has(self.partOf) || self.partOf == oldSelf.partOf)
                   message: 'an execution cannot be changed: create another DRExecution instead'
-                - rule: (self.kind == 'Restore') == (has(self.objects) && size(self.objects) > 0)
-                  message: '`objects` is required for a Restore and not allowed for other kinds'
+                - rule: '(has(self.objects) && size(self.objects) > 0) ? (self.kind == ''Restore'' || (has(self.keepFor) && size(self.objects) == 1 && !has(self.group))) : self.kind != ''Restore'''
+                  message: '`objects` is required for a Restore and not allowed for other kinds, except one PVC for a Test with `keepFor`'
                 - rule: (self.scenario == '*') == has(self.group)
                   message: '`group` and `scenario: "*"` must be set together'
                 - rule: '!has(self.group) || (self.kind in [''Failover'', ''Switchover'', ''Failback'', ''Test''] && (self.recoveryPoint == ''latest'' || self.recoveryPoint.contains('':'')) && !has(self.leaveOut) && !has(self.from))'
@@ -95,8 +95,10 @@ spec:
                   message: '`inPlace` and `copyTo` are allowed only for a Restore'
                 - rule: '!has(self.copyTo) || (!has(self.inPlace) && has(self.objects) && size(self.objects) == 1)'
                   message: '`copyTo` needs exactly one PVC in `objects`, and excludes `inPlace`'
-                - rule: '!has(self.undo) || (has(self.inPlace) && self.recoveryPoint == ''latest'')'
-                  message: '`undo` needs `inPlace`, and excludes `recoveryPoint`'
+                - rule: '!has(self.path) || (self.kind == ''Restore'' && !has(self.inPlace) && !has(self.copyTo) && has(self.objects) && size(self.objects) == 1)'
+                  message: '`path` needs a Restore with exactly one PVC in `objects`, and excludes `inPlace` and `copyTo`'
+                - rule: '!has(self.undo) || ((has(self.inPlace) || has(self.path)) && self.recoveryPoint == ''latest'')'
+                  message: '`undo` needs `inPlace` or `path`, and excludes `recoveryPoint`'
                 - rule: self.kind in ['Failover', 'Switchover', 'Failback'] || !has(self.acceptEmpty)
                   message: '`acceptEmpty` is allowed only for a Failover, Switchover or Failback'
                 - rule: self.kind == 'Capture' || !has(self.keep)
@@ -263,7 +265,7 @@ spec:
                   maxItems: 256
                   x-kubernetes-list-type: set
                 objects:
-                  description: 'For a Restore: the objects to restore, as `Kind/namespace/name`. Missing objects are recreated with their dependencies: a workload''s whole unit, or a namespace''s contents. Existing objects are updated only if listed here; existing namespaces are never changed, and PVCs only with `inPlace`.'
+                  description: 'For a Restore: the objects to restore, as `Kind/namespace/name`. Missing objects are recreated with their dependencies: a workload''s whole unit, or a namespace''s contents. Existing objects are updated only if listed here; existing namespaces are never changed, and PVCs only with `inPlace` or `path`. For a Test with `keepFor`: the PVC of one database, which is then started alone, to be read. That is no DR test.'
                   type: array
                   items:
                     description: '`Kind/namespace/name` or `Kind.group/namespace/name`, with the kind in any form that kubectl accepts. Omit the namespace for a cluster-scoped object, or to match any namespace.'
@@ -301,7 +303,7 @@ spec:
                   description: 'For a Restore of existing PVCs: fills new volumes, stops the Pods that use the PVCs, swaps the volumes and starts the Pods. The replaced volumes are kept until you release them.'
                   type: boolean
                 undo:
-                  description: 'With `inPlace`: swaps in the volumes that the DRExecution of this name replaced.'
+                  description: 'With `inPlace` or `path`: brings back the data that the DRExecution of this name replaced.'
                   x-kubernetes-validations:
                     - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                       message: must be a name of lower-case letters, digits, '-' and '.', starting and ending with a letter or digit
@@ -316,6 +318,14 @@ spec:
                   type: string
                   minLength: 1
                   maxLength: 253
+                path:
+                  description: 'For a Restore of one PVC: puts this file or folder back while the application runs. Files that were added since stay.'
+                  x-kubernetes-validations:
+                    - rule: self.matches(r'^(/|(/([^/.]|\.[^/.]|\.\.[^/])[^/]*)+)$')
+                      message: must start at the top of the volume with a slash, and have no `.`, `..` or final slash
+                  type: string
+                  minLength: 1
+                  maxLength: 4096
                 inspect:
                   description: 'For an Inspect: what to read.'
                   x-kubernetes-validations:
@@ -491,7 +501,7 @@ spec:
                     type: object
                     properties:
                       id:
-                        description: 'Step ID, derived from the plan: `prepare`, `close`, `capture`, `clear`, `open`, `restore/<unit>`, `verify`, `verify-data`, `dns/<hostname>`, `check/<name>`, `cleanup`, `report`, and for a rollback `withdraw` and `reopen`. A replicator has `prepare-demotion/<name>`, `demote/<name>`, `start-promotion/<name>`, `promote/<name>`, `revert/<name>` and `clone/<name>`. A restore of PVC data has `fill/<PVC>`, `stop`, `swap` and `start`. A Restore ends with `recapture`. A group has `scenario/<namespace>/<name>`, and in a planned move a check for each set of connected scenarios.'
+                        description: 'Step ID, derived from the plan: `prepare`, `close`, `capture`, `clear`, `open`, `restore/<unit>`, `verify`, `verify-data`, `dns/<hostname>`, `check/<name>`, `cleanup`, `report`, and for a rollback `withdraw` and `reopen`. A replicator has `prepare-demotion/<name>`, `demote/<name>`, `start-promotion/<name>`, `promote/<name>`, `revert/<name>` and `clone/<name>`. A restore of PVC data has `fill/<PVC>`, `stop`, `swap` and `start`, or `put-back/<PVC>`. A Restore ends with `recapture`. A group has `scenario/<namespace>/<name>`, and in a planned move a check for each set of connected scenarios.'
                         type: string
                         minLength: 1
                         maxLength: 600
@@ -520,6 +530,7 @@ spec:
                           - Revert
                           - Clone
                           - Fill
+                          - PutBack
                           - Stop
                           - Swap
                           - Start

@@ -27,7 +27,8 @@ export const drExecutionReasons = {
   NoVerifiedRecoveryPoint:
     'No usable recovery point: it does not exist, its volume data is in another region, or it is unverified and the failover is automatic. Nothing was changed.',
   RecoveryPointDamaged: 'The recovery point does not match its digests. Nothing was changed.',
-  Unplannable: 'The recovery point cannot be ordered or is too large. Nothing was changed.',
+  Unplannable:
+    'The recovery point cannot be ordered, is too large, or lacks the requested data. Nothing was changed.',
   LeftOutUnknown: 'spec.leaveOut names an object that is not in the recovery point. Nothing was changed.',
   ObjectUnknown: 'spec.objects names an object that is not in the recovery point. Nothing was changed.',
   ActiveRegionUnknown:
@@ -73,7 +74,7 @@ export const drExecutionReasons = {
   NotCaptured: 'The requested capture failed, lacks the data of a PVC, or could not start.',
   Inspected: 'The requested diff, listing or file was delivered.',
   NotInspected: 'The requested diff, listing or file could not be read, or no client fetched it.',
-  Restored: 'The requested objects were restored.',
+  Restored: 'The requested objects or files were restored, or the database is open.',
   FailoverBegan:
     'A failover started, which ended this execution. Objects from a Restore stay; a Test is cleaned up.',
   Proven: 'The DR test passed and was cleaned up.',

@@ -8,23 +8,27 @@ import { transformsChecksumOf } from '../../../domain/data/transforms/checksum.t
 import { renamedKey } from '../../../domain/data/transforms/namespaces.ts';
 import { drTestId, namespacesOf } from '../../../domain/data/transforms/test-namespaces.ts';
 import { mountedIn } from '../../../domain/data/volumes/pvc-users.ts';
-import type { Refusal } from '../../../domain/executions/admission/admit.ts';
+import { type Refusal, refuse } from '../../../domain/executions/admission/admit.ts';
 import { API_SERVICE } from '../../../domain/executions/dr-test/allowed-egress.ts';
 import { changesSince } from '../../../domain/executions/dr-test/changes-since-last-pass.ts';
 import { needsHelper } from '../../../domain/executions/dr-test/isolation-helper.ts';
+import { databaseOn } from '../../../domain/executions/dr-test/open-database.ts';
 import { testScopeOf } from '../../../domain/executions/dr-test/test-scope.ts';
 import { untestedFindings } from '../../../domain/executions/dr-test/untested-objects.ts';
 import { hasOnlyOperators } from '../../../domain/executions/dr-test/without-operators.ts';
+import { namedIn } from '../../../domain/executions/exclusions.ts';
 import { afterReplicators, checkStep, replicatorSteps } from '../../../domain/executions/plan.ts';
 import { storedCopies } from '../../../domain/executions/protection/copies.ts';
 import { describeLossFully } from '../../../domain/executions/protection/loss.ts';
 import { verifySteps } from '../../../domain/executions/verify.ts';
+import { opensDatabase } from '../../../domain/records/journal/plan-kind.ts';
 import { outcomeOf } from '../../../domain/records/journal/reducer.ts';
 import { pendingStep } from '../../../domain/records/journal/step-kinds.ts';
 import { namespacedName, replicatorsOf } from '../../../domain/records/scenario/replicator-subjects.ts';
 import type { DrTest } from '../../../domain/records/scenario/test-namespace.ts';
 import type { OpenPoint, TransformedPoint } from '../../../replication/engine.ts';
 import { isDrTestPoint, namespacesIn } from '../../../replication/points/dr-test-point.ts';
+import { chosenPoint, renamedBy } from '../../../replication/points/wanted-point.ts';
 import { StoreError } from '../../../system/store/store.ts';
 import { plannedSpec } from '../open-point.ts';
 import { prepareDrTest } from '../steps/prepare-dr-test.ts';
@@ -35,6 +39,7 @@ import { applicationPlan, planUnits, wantedPoint } from './plan-parts.ts';
 export const drTest: ExecutionKind = { plan: planTest, prepare: prepareDrTest, conclude: drTestWarnings };
 
 function planTest(request: PlanRequest): Planned | Refusal {
+  if (opensDatabase(request.world.facts.spec)) return planDatabase(request);
   const { spec, opened } = request;
   const settings = settingsOf(request);
   const wanted = wantedPoint(request, settings);
@@ -66,6 +71,29 @@ function planTest(request: PlanRequest): Planned | Refusal {
       pendingStep('Cleanup'),
       pendingStep('Report'),
     ],
+  };
+}
+
+/** The copy of one database is isolated and removed like that of a test, but has no checks and no replicators. */
+function planDatabase(request: PlanRequest): Planned | Refusal {
+  const { world, spec, opened, frozen } = request;
+  const { transforms, databases } = spec.replication;
+  const [key = ''] = namedIn(world.facts.spec.objects ?? [], opened, renamedBy(transforms));
+  const { id, ...settings } = settingsOf(request);
+  const database = databaseOn(key, opened, { id, databases });
+  if (typeof database === 'string') return refuse('Unplannable', database);
+  const namespaces = [...namespacesIn(chosenPoint(opened, database, transforms).manifest)];
+  const drill = { ...settings, id, namespaces, database, checks: [] };
+  const wanted = wantedPoint(request, drill);
+  const isMounted = mountedIn(wanted)(renamedKey(key, namespacesOf(drill))) !== 'no';
+  const cause = `only its operator can start the database on ${key}: list its kind in spec.verification.customResources`;
+  const units = isMounted ? planUnits(request, wanted) : refuse('Unplannable', cause);
+  if (units.kind === 'refused') return units;
+  const steps = [...units.restores, ...verifySteps(wanted, databases, 'Test')];
+  return {
+    kind: 'planned',
+    plan: { ...frozen, drill },
+    steps: [pendingStep('Prepare'), ...steps, pendingStep('Cleanup'), pendingStep('Report')],
   };
 }
 
@@ -130,7 +158,8 @@ async function drTestWarnings(
   signal: AbortSignal,
 ): Promise<Record<'warnings' | 'notes', readonly string[]>> {
   const point = cache.point.opened;
-  if (point === undefined || !isDrTestPoint(point)) return { warnings: [], notes: [] };
+  if (point === undefined || !isDrTestPoint(point) || opensDatabase(world.execution.spec))
+    return { warnings: [], notes: [] };
   const hasFailed = outcomeOf(world.steps).kind === 'failed';
   const findings = untestedFindings(
     point.omitted,

@@ -146,6 +146,11 @@ const NOTHING_RAN =
 
 function describeTest({ plan, steps, report: { took } }: End): [DRExecutionReason, string] {
   const { recoveryPoint, recoveryRegion, drill: drTest } = plan;
+  if (drTest?.database !== undefined)
+    return [
+      'Restored',
+      `the database runs as it was in ${recoveryPoint}, with the passwords of that time. Connect in ${recoveryRegion} with ${drTest.database.connect}`,
+    ];
   if (drTest?.hasOnlyOperators === true && !isKnownToRunPods(plan, steps))
     return [
       'NothingRan',

@@ -50,7 +50,7 @@ async function prepareRestore(context: RestoreContext, signal: AbortSignal): Pro
   return { ...result, message: [result.message, ...saved].join('; '), notes: checked.notes ?? [] };
 }
 
-/** A Restore with `inPlace` or `copyTo` restores only the data of PVCs. See steps/pvc-restore.ts. */
+/** A Restore with `inPlace`, `copyTo` or `path` restores only the data of PVCs. See steps/pvc-restore.ts. */
 export const pvcRestore: ExecutionKind = {
   plan: planPvcRestore,
   prepare: async (context, signal) =>

@@ -1,5 +1,5 @@
 /**
- * The steps that restore the data of existing PVCs. A copy beside the original ends after `fill`.
+ * The steps that restore the data of existing PVCs. A copy beside the original ends after `fill`. Files need only `put-back`.
  *
  *   prepare ─► fill/<PVC> … ─► stop ─► swap ─► start (always runs, and rolls back an incomplete swap) ─► recapture
  */
@@ -7,6 +7,8 @@
 import { textAt } from '../../../api/fields.ts';
 import { controllerOf, type KubeObject, objectKey, parseRefKey } from '../../../api/object.ts';
 import { COPY_LABEL } from '../../../api/ownership.ts';
+import { drExecutionKind } from '../../../api/v1alpha1/dr-execution.ts';
+import { storedExecution } from '../../../api/v1alpha1/stored.ts';
 import { counted, firstFew } from '../../../domain/base/first-few.ts';
 import { CLUSTER_LABEL } from '../../../domain/data/cloudnative-pg/cluster.ts';
 import { handOverWarnings } from '../../../domain/data/mover/fill-journal.ts';
@@ -14,9 +16,11 @@ import { notEnabledIn } from '../../../domain/data/mover/settings.ts';
 import { memberCopies } from '../../../domain/data/startup/members.ts';
 import { isPlaceholder } from '../../../domain/data/startup/placeholder.ts';
 import { drTestId, drTestIdentity } from '../../../domain/data/transforms/test-namespaces.ts';
+import { podsUsingPvc } from '../../../domain/data/volumes/pvc-users.ts';
 import { holdsBackPods } from '../../../domain/data/workloads/joint-start.ts';
 import { belongsTo } from '../../../domain/executions/fencing/pod-membership.ts';
 import { describeLacking } from '../../../domain/executions/protection/permissions.ts';
+import { whyNotPutBack } from '../../../domain/executions/put-back.ts';
 import { excludedPathWarnings, restoredPvcKeys } from '../../../domain/executions/pvc-restore.ts';
 import { MOVER_NAMESPACE } from '../../../domain/objects/own-names.ts';
 import { conditionOf } from '../../../domain/objects/status.ts';
@@ -47,7 +51,7 @@ import { holdClients } from '../../../recovery/startup/hold-clients.ts';
 import { keepPrimaries } from '../../../recovery/startup/keep-primaries.ts';
 import { resetElection } from '../../../recovery/startup/reset-election.ts';
 import { startMembersTogether } from '../../../replication/restore/joint-start.ts';
-import type { HandOverState } from '../../../replication/volume-requests.ts';
+import type { HandOverState, PutBackRequest } from '../../../replication/volume-requests.ts';
 import { replacedInstances, replacedVolume } from '../../../replication/volumes/kept-volumes.ts';
 import { hasVolume, REPOSITORY_ANNOTATION, volumeNameOf } from '../../../replication/volumes/kinds.ts';
 import { settingsIn } from '../../../replication/volumes/mover/access.ts';
@@ -55,13 +59,16 @@ import { removeStaging } from '../../../replication/volumes/mover/cleanup.ts';
 import { boundTo } from '../../../replication/volumes/place/pre-bind.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { keyText } from '../../../system/kube/controller/reconciler.ts';
-import { listIn, patchOne } from '../../../system/kube/requests.ts';
-import { PERSISTENT_VOLUMES, PVCS, STATEFUL_SETS } from '../../../system/kube/resource-types.ts';
+import { listIn, listOf, patchOne } from '../../../system/kube/requests.ts';
+import { PERSISTENT_VOLUMES, PODS, PVCS, STATEFUL_SETS } from '../../../system/kube/resource-types.ts';
+import { resourceOf } from '../../resources.ts';
 import { inRegion, type RestoreContext } from './in-region.ts';
 import { checkSwap } from './restore-preflight.ts';
 import { finishAll, prepareAll, startContext, warnUnfinished, withUnfinished } from './startup.ts';
 import type { StepActions, StepContext } from './step.ts';
 import { explainWait } from './unready-workload.ts';
+
+const NO_LONGER_ALLOWED = 'the access rules or the store no longer allow restoring this PVC';
 
 const idOf = ({ world }: StepContext): string => drTestId(world.execution.object.metadata.uid ?? '');
 const failed = (message: string): Observation => ({ kind: 'failed', message });
@@ -79,12 +86,13 @@ async function livePvcs(
   signal: AbortSignal,
 ): Promise<KubeObject[] | string> {
   const pvcs: KubeObject[] = [];
+  const flag = world.execution.spec.path === undefined ? '--in-place' : '--path';
   for (const ref of restoredPvcKeys(world.steps).flatMap((key) => parseRefKey(key) ?? [])) {
     const pvc = await cluster.get(PVCS, ref, signal);
     if (pvc === undefined)
-      return `PVC ${keyText(ref)} does not exist in ${cluster.name}: restore it without --in-place`;
+      return `PVC ${keyText(ref)} does not exist in ${cluster.name}: restore it without ${flag}`;
     if (textAt(pvc, 'status', 'phase') !== 'Bound' || pvc.metadata.deletionTimestamp !== undefined)
-      return `PVC ${keyText(ref)} has no volume or is being deleted: once it is deleted, restore it without --in-place`;
+      return `PVC ${keyText(ref)} has no volume or is being deleted: once it is deleted, restore it without ${flag}`;
     pvcs.push(pvc);
   }
   return pvcs;
@@ -102,6 +110,8 @@ export async function preparePvcRestore(context: RestoreContext, signal: AbortSi
         : describeLacking(target.name, ['bothWays']);
   const pvcs = unable ?? (spec.inPlace === true ? await livePvcs(context, target, signal) : []);
   if (typeof pvcs === 'string') return failed(pvcs);
+  const request = spec.path === undefined ? undefined : await putBackRequest(context, signal);
+  if (typeof request === 'string') return failed(request);
   const checked = await checkSwap(pvcs, target, context, signal);
   if (checked.kind !== 'done') return checked;
   const [place, id] = [placeIn(target, context), idOf(context)];
@@ -203,7 +213,7 @@ async function fillVolume(
   const restic = point.manifest.volumes?.find((volume) => volume.claim === subjectOf(step))?.restic;
   const filling = restic && { ...request, point, restic, region: target, volumes: options.volumes };
   const state = filling && (await mover.fillVolume?.(filling, drTestIdentity(idOf(context)), signal));
-  if (state === undefined) return failed('the access rules or the store no longer allow restoring this PVC');
+  if (state === undefined) return failed(NO_LONGER_ALLOWED);
   return state.kind === 'failed' && state.isDamaged !== true
     ? { kind: 'blocked', message: state.message }
     : state;
@@ -217,7 +227,7 @@ async function copyPvc(
 ): Promise<Observation> {
   const { step, point, target } = context;
   const original = point.object(subjectOf(step));
-  if (original === undefined) return failed('the access rules no longer allow restoring this PVC');
+  if (original === undefined) return failed(NO_LONGER_ALLOWED);
   const { namespace = '' } = original.metadata;
   // With the original's labels or owners, a deployer or an operator would prune or use the copy.
   const metadata = { namespace, name, labels: { [COPY_LABEL]: record.id } };
@@ -241,6 +251,48 @@ async function copyPvc(
     await target.create(boundTo(copy, state.volume), signal);
   }
   return waiting(`waiting for PVC ${keyText(metadata)} to be bound`);
+}
+
+export const putBack = recordedStep((_place, { id }, context, signal) =>
+  inRegion(context, signal, async (restoring) => {
+    const request = await putBackRequest(restoring, signal);
+    if (typeof request === 'string') return failed(request);
+    return (
+      (await restoring.mover.putBack?.(request, drTestIdentity(id), signal)) ?? failed(NO_LONGER_ALLOWED)
+    );
+  }),
+);
+
+/** @returns why the files must not be put back now. @throws KubeError */
+async function putBackRequest(
+  context: RestoreContext,
+  signal: AbortSignal,
+): Promise<PutBackRequest | string> {
+  const { world, point, target: region, deps } = context;
+  const { namespace, spec } = world.execution;
+  const { path = '/', undo } = spec;
+  const { databases, volumes } = world.acceptedSpec.replication;
+  const pvcs = await livePvcs(context, region, signal);
+  if (typeof pvcs === 'string') return pvcs;
+  const [claim] = pvcs.filter((pvc) => point.object(objectKey(pvc)) !== undefined);
+  const copy = claim && point.manifest.volumes?.find((volume) => volume.claim === objectKey(claim));
+  if (claim === undefined || copy?.restic === undefined) return NO_LONGER_ALLOWED;
+  const pods = await listOf(region, PODS, { namespace: claim.metadata.namespace ?? '' }, signal);
+  const found = { claim, users: podsUsingPvc(claim.metadata.name, pods), point: point.manifest.name };
+  const scenario = `${spec.scenario} -n ${namespace}`;
+  const problem = whyNotPutBack({ ...found, path, copy, databases, scenario });
+  if (problem !== undefined) return problem;
+  const { restic } = copy;
+  const request = { ...found, region, volumes, restic };
+  const operation = { id: idOf(context), path };
+  if (undo === undefined)
+    return { ...request, operation: { ...operation, source: { snapshot: restic.snapshot } } };
+  const object = await deps.objective.get(resourceOf(drExecutionKind), { namespace, name: undo }, signal);
+  const earlier = object && storedExecution(object);
+  if (earlier?.spec?.path !== path) return `spec.undo must name a DRExecution that has put ${path} back`;
+  const source = { undo: drTestId(earlier.metadata.uid ?? '') };
+  const keptIn = earlier.status?.steps?.find(({ kind }) => kind === 'PutBack')?.token;
+  return { ...request, keptIn, operation: { ...operation, source } };
 }
 
 export const stop = recordedStep(async (place, record, context, signal) => {

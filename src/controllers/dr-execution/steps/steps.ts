@@ -10,7 +10,7 @@ import { resume, suspend } from './deployers.ts';
 import { dns } from './dns.ts';
 import { open, reopen, withdraw } from './fencing.ts';
 import { inRegion } from './in-region.ts';
-import { fill, start, stop, swap } from './pvc-restore.ts';
+import { fill, putBack, start, stop, swap } from './pvc-restore.ts';
 import { recapture } from './recapture.ts';
 import { clone, demote, prepareDemotion, promote, revert, startPromotion } from './replicators.ts';
 import { report } from './report.ts';
@@ -41,6 +41,7 @@ export const STEPS: Readonly<Record<StepKind, StepActions>> = {
     act: () => Promise.reject(new Error('only a group has Scenario steps')),
   },
   Fill: fill,
+  PutBack: putBack,
   Stop: stop,
   Swap: swap,
   Start: start,

@@ -325,6 +325,10 @@ const EXPLANATIONS: Readonly<Record<FailureReason, readonly [cause: string, fix:
     'the volume is not new',
     'Reserve or delete the unused PersistentVolumes of its StorageClass',
   ],
+  PathUnusable: [
+    'the files cannot be put back',
+    'Check the path with kubectl dr files. It starts at the top of the volume, not at its mount point',
+  ],
   Stalled: ['the copy stalled', 'Check that the region reaches the bucket'],
   Interrupted: ['the mover Pod ended early', 'It is retried'],
   InvalidTask: ['the mover image does not match the operator', 'Upgrade the chart in the region'],

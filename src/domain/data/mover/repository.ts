@@ -66,6 +66,8 @@ export const isSameLine = (a: string, b: string): boolean =>
   a.replace(GENERATION, '/') === b.replace(GENERATION, '/');
 
 export const POINT_TAG = 'point=';
+/** On the files that a restore has replaced, with its ID. */
+export const REPLACED_TAG = 'replaced-by=';
 
 export const snapshotKey = (repository: string, snapshot: string): string =>
   `${REPOSITORIES}${repository}/snapshots/${snapshot}`;
@@ -137,6 +139,7 @@ export const isAbandonedLock = (
 
 /** Another operator that shares the bucket may not have published its recovery point yet. */
 const OTHER_OWNERS_GRACE = minutes(24 * 60);
+const UNDO_PERIOD = minutes(30 * 24 * 60);
 
 export interface StoredSnapshot {
   readonly id: string;
@@ -145,6 +148,7 @@ export interface StoredSnapshot {
   /** Undefined for a snapshot that was created manually, which is kept. */
   readonly point: string | undefined;
   readonly owner: string | undefined;
+  readonly replacedBy?: string | undefined;
 }
 
 export function expiredSnapshots(
@@ -154,10 +158,12 @@ export function expiredSnapshots(
   const keep = new Set(operation.keep);
   const { snapshots, asOf } = operation;
   const named = new Set(snapshots);
-  return stored
-    .filter(({ id, point }) => named.has(id) && point !== undefined && !keep.has(point))
-    .filter(({ owner, time }) => owner === operation.owner || asOf - time > OTHER_OWNERS_GRACE)
-    .map(({ id }) => id);
+  const isExpired = ({ point, owner, time, replacedBy }: StoredSnapshot): boolean => {
+    if (replacedBy !== undefined) return asOf - time > UNDO_PERIOD;
+    const isUnused = point !== undefined && !keep.has(point);
+    return isUnused && (owner === operation.owner || asOf - time > OTHER_OWNERS_GRACE);
+  };
+  return stored.filter((one) => named.has(one.id) && isExpired(one)).map(({ id }) => id);
 }
 
 export const pruneIntervalOf = ({ mover }: VolumesSpec): Millis =>

@@ -235,6 +235,19 @@ const check = z.object({ kind: z.literal('Check'), slice });
 
 const checkSqlite = z.object({ kind: z.literal('CheckSqlite'), paths: z.array(volumePath) });
 
+const putBack = z.object({
+  kind: z.literal('PutBack'),
+  /** Identifies the restore, for its undo. */
+  id: z.string().regex(/^[0-9a-z]{8}$/),
+  /** Absolute, from the top of the volume. */
+  path: z.string(),
+  /** An undo names the restore whose replaced files return. */
+  source: z.union([z.object({ snapshot: snapshotId }), z.object({ undo: z.string() })]),
+  /** The repository that gets the replaced files. */
+  keeper: connection,
+});
+export type PutBackOperation = z.infer<typeof putBack>;
+
 export const moverTask = z.object({
   /** Raised with each change, so that a pinned image of another version refuses the task instead of misreading it. */
   version: z.literal(2),
@@ -249,6 +262,7 @@ export const moverTask = z.object({
     forget,
     check,
     checkSqlite,
+    putBack,
   ]),
   /** Set for a Pod that takes successive tasks; see waiting.ts. */
   taskId: z.number().optional(),
@@ -300,6 +314,7 @@ const failureReason = z.enum([
   'BucketFull',
   'VolumeFull',
   'VolumeNotEmpty',
+  'PathUnusable',
   'Stalled',
   'Interrupted',
   'InvalidTask',
@@ -371,6 +386,7 @@ export const moverResult = z.discriminatedUnion('kind', [
   }),
   z.object({ kind: z.literal('BucketCopied'), heldDeletions: z.int() }),
   z.object({ kind: z.literal('Checked') }),
+  z.object({ kind: z.literal('PutBack'), hasChanged: z.boolean() }),
   /** The volume does not have the content that the task assumed. */
   z.object({ kind: z.literal('Differs') }),
   z.object({

@@ -12,7 +12,7 @@ import { unconfirmedDeletion } from '../../data/points/source-losses.ts';
 import { summarizePvcData } from '../../data/volumes/data-at-risk.ts';
 import { nameOfData } from '../../data/volumes/uncopied-data.ts';
 import type { RegionAccess } from '../../records/access/grant.ts';
-import { moves } from '../../records/journal/plan-kind.ts';
+import { moves, opensDatabase } from '../../records/journal/plan-kind.ts';
 import {
   effectiveSpec,
   reversalOf,
@@ -217,7 +217,10 @@ export function admissionCaseOf(
   const resumed = before === undefined ? undefined : choose(before);
   const beforeDeletion = asked.kind === 'Restore' && !isNamed ? pointBeforeLoss(asked, scenario) : undefined;
   const choice = resumed?.kind === 'chosen' ? resumed : choose(beforeDeletion ?? asked.recoveryPoint);
-  const placed = asked.kind === 'Restore' ? inRegion(spec, scenario, choice) : spec;
+  // A database is opened away from production, unless there is no other cluster.
+  const isLocal =
+    opensDatabase(asked) && (facts.recovery.isAbsent === true || facts.recovery.verdict === 'Failed');
+  const placed = asked.kind === 'Restore' || isLocal ? inRegion(spec, scenario, choice) : spec;
   const isLatest = !isNamed && choice !== resumed;
   return { ...facts, asked, scenario, spec, placed, isResuming, unfinished, choice, isLatest };
 }

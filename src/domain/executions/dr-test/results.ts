@@ -7,6 +7,7 @@ import { type ConditionUpdate, findCondition } from '../../base/conditions.ts';
 import { elapsed, formatDuration, fromRfc3339, type Instant, type Millis } from '../../base/time.ts';
 import { describeCoverage } from '../../data/databases/test-coverage.ts';
 import { INCONCLUSIVE, inconclusiveReason } from '../../records/journal/ended.ts';
+import { isDrTest } from '../../records/journal/plan-kind.ts';
 import { neededOperator } from '../../records/journal/serving.ts';
 import { provenAtIn } from './tested-region.ts';
 
@@ -14,7 +15,7 @@ export interface TestView {
   readonly name: string;
   /** Default: the test was started manually. */
   readonly isScheduled?: boolean;
-  readonly spec: Pick<DRExecutionSpec, 'kind'>;
+  readonly spec: Pick<DRExecutionSpec, 'kind' | 'objects'>;
   readonly status: DRExecutionStatus;
 }
 
@@ -23,7 +24,7 @@ export type DrTestResult = NonNullable<DRScenarioStatus['proven']>;
 /** Returns this scenario's DR tests that were admitted, newest first. */
 export function testsOf(executions: readonly TestView[], scenarioUid: string | undefined): TestView[] {
   return executions
-    .filter(({ spec, status }) => spec.kind === 'Test' && status.plan?.scenarioUid === scenarioUid)
+    .filter(({ spec, status }) => isDrTest(spec) && status.plan?.scenarioUid === scenarioUid)
     .toSorted((a, b) => (b.status.startedAt ?? '').localeCompare(a.status.startedAt ?? ''));
 }
 
@@ -75,7 +76,7 @@ export const testedPoints = (executions: readonly TestView[]): ReadonlyMap<strin
       .toSorted((a, b) => (a.status.finishedAt ?? '').localeCompare(b.status.finishedAt ?? ''))
       .filter(({ status }) => hasPassed(status))
       .flatMap(({ spec, status: { plan, finishedAt } }): (readonly [string, string])[] =>
-        spec.kind === 'Test' && plan !== undefined && finishedAt !== undefined
+        isDrTest(spec) && plan !== undefined && finishedAt !== undefined
           ? [[plan.pointDigest, finishedAt]]
           : [],
       ),

@@ -145,7 +145,15 @@ const EXECUTION: Partial<typeof SCENARIO> = {
     ...below('partOf', 'namespace name uid testNamespaces'),
   ],
   namespaces: ['recoveryPoint'],
-  into: ['kind', 'objects', 'inPlace', 'undo', 'copyTo', ...below('inspect', 'action against pvc path')],
+  into: [
+    'kind',
+    'objects',
+    'inPlace',
+    'undo',
+    'copyTo',
+    'path',
+    ...below('inspect', 'action against pvc path'),
+  ],
   harmless: [
     ...'from leaveOut acceptEmpty skipPreflight approval requestedBy reason inspect.recipient'.split(' '),
     ...below('control', 'paused cancelled approved moveNames retry skip.step skip.comment'),

@@ -24,6 +24,13 @@ export const isMoveOf = (scenarioUid: string | undefined, plan: ExecutionPlan | 
 /** Whether the plan restores objects into the region where the application runs. */
 export const isRestore = (plan: ExecutionPlan): boolean => kindOf(plan) === 'Restore';
 
+/** Such a Test starts one database for a user to read. It is no DR test, and shows nothing about a failover. */
+export const opensDatabase = ({ kind, objects }: { kind?: string | undefined; objects?: unknown }): boolean =>
+  kind === 'Test' && objects !== undefined;
+
+export const isDrTest = (spec: Parameters<typeof opensDatabase>[0]): boolean =>
+  spec.kind === 'Test' && !opensDatabase(spec);
+
 const REQUESTED: Readonly<Record<DRExecutionSpec['kind'], PlanKind | undefined>> = {
   Failover: 'Failover',
   Switchover: 'PlannedMove',

@@ -76,6 +76,7 @@ export const STEP_KINDS: Readonly<Record<StepKind, StepFacts>> = {
   },
   Scenario: { id: 'scenario/', doing: 'scenario', needs: listedNeeds },
   Fill: { id: 'fill/', doing: 'preparing a volume for', needs: after('Prepare') },
+  PutBack: { id: 'put-back/', doing: 'putting files back into', needs: after('Prepare') },
   Stop: { id: 'stop', doing: 'stopping the Pods', needs: after('Fill') },
   Swap: { id: 'swap', doing: 'swapping the volumes', needs: after('Stop') },
   Start: {
@@ -99,7 +100,7 @@ export const STEP_KINDS: Readonly<Record<StepKind, StepFacts>> = {
   Recapture: {
     id: 'recapture',
     doing: 'capturing the restored state',
-    needs: after('Prepare', 'Restore', 'Swap', 'Start', 'Verify'),
+    needs: after('Prepare', 'Restore', 'PutBack', 'Swap', 'Start', 'Verify'),
   },
   DNS: {
     id: 'dns/',

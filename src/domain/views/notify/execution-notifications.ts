@@ -11,7 +11,7 @@ import { firstFew } from '../../base/first-few.ts';
 import { latestOf } from '../../base/time.ts';
 import { isFailoverBlocked } from '../../executions/admission/admit.ts';
 import { executionCause } from '../../records/journal/ended.ts';
-import { awaitsCutover, MOVES } from '../../records/journal/plan-kind.ts';
+import { awaitsCutover, isDrTest, MOVES } from '../../records/journal/plan-kind.ts';
 import { type Content, createNotification, type StatusNotification } from './notification.ts';
 
 type Facts = ReturnType<typeof summarize>;
@@ -164,7 +164,7 @@ function ended(facts: Facts): Content | undefined {
 }
 
 function drTestFailed({ spec, scenario, source, until, phase, message }: Facts): Content | undefined {
-  if (spec.kind !== 'Test' || phase !== 'Failed' || until === undefined) return undefined;
+  if (!isDrTest(spec) || phase !== 'Failed' || until === undefined) return undefined;
   return {
     event: 'ProofFailed',
     since: until,

@@ -29,6 +29,7 @@ import { arrangeReaders, prepareCopies } from './backup/copy.ts';
 import { startReadersForMove } from './backup/waiting-reader.ts';
 import { checkSqlite } from './check-sqlite.ts';
 import { removeAbandonedClones, removeStaging } from './cleanup.ts';
+import { putBack } from './put-back.ts';
 import { regionalCopies } from './regional-copy/copies.ts';
 import { removeMoverObjects } from './remove.ts';
 import { checkRepositories } from './repository/check.ts';
@@ -63,6 +64,7 @@ export const moverOperations = (mover: MoverDeps, creatorFor: OwnerOf): Omit<Mov
     },
     checkSqlite: (request, owner, signal) =>
       checkSqlite({ ...request, mover, creator: creatorFor(owner) }, signal),
+    putBack: (request, owner, signal) => putBack({ ...request, mover, creator: creatorFor(owner) }, signal),
     tendSetAside: (request, scenario, signal) =>
       tendSetAside({ ...request, mover, creator: creatorFor(scenario) }, signal),
   }),

@@ -1,0 +1,161 @@
+/**
+ * Puts a file or folder of a snapshot back into a volume that is in use, or undoes that.
+ *
+ *   download into the work folder ─► exchange.ts ─► upload the replaced files ─► remove the work folder
+ *
+ * An attempt first uploads what an interrupted one has left. An undo applies those snapshots, newest first.
+ */
+import { existsSync, lstatSync, mkdirSync, readdirSync, renameSync, rmSync, statfsSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { arrayAt, numberAt, parseJson, textAt } from '../api/fields.ts';
+import { isWithin } from '../domain/base/paths.ts';
+import { formatBytes } from '../domain/base/progress.ts';
+import { REPLACED_TAG } from '../domain/data/mover/repository.ts';
+import { failure, type MoverResult, type PutBackOperation } from '../domain/data/mover/task.ts';
+import { MoverError } from './error.ts';
+import { FILES, merge, pin, refusal, withdraw } from './exchange.ts';
+import { flush, hasCode, ifAccessible, literalPattern, WORK_FOLDER } from './files.ts';
+import { withUnlock } from './locks.ts';
+import { EXIT, failureOf, query, type Restic, type ResticRun } from './restic.ts';
+import { isDiskFull, lacksOnlyOwners, RESTORE_FLAGS } from './restore.ts';
+
+interface Place {
+  readonly volume: string;
+  readonly restic: Restic;
+  /** For the repository that gets the replaced files. */
+  readonly keeper: Restic;
+}
+
+interface Download {
+  readonly snapshot: string;
+  readonly bytes: number;
+  /** Absent for the replaced files of an earlier restore, which are all needed. */
+  readonly paths?: readonly string[];
+}
+
+/** Beside it are the replaced files, in a folder that is named after their restore. */
+const DOWNLOADED = 'new';
+/** The application needs room too. */
+const USABLE_SPACE = 0.9;
+/** For one download, because restic compares every file with every pattern. */
+const MAX_PATTERNS = 1000;
+
+export async function putBack(operation: PutBackOperation, place: Place): Promise<MoverResult> {
+  const { source } = operation;
+  try {
+    // This writes a lock, so nothing is replaced while the bucket would refuse the replaced files.
+    check(await withUnlock(place.keeper, { endedHosts: [] }, () => place.keeper(['cat', 'config'])));
+    await uploadReplaced(place);
+    const downloads = await ('undo' in source
+      ? replacedBy(source.undo, place)
+      : differences(source.snapshot, operation.path, place));
+    for (const download of downloads)
+      await apply(download, operation, place).finally(() => uploadReplaced(place));
+    return { kind: 'PutBack', hasChanged: downloads.length > 0 };
+  } catch (error) {
+    if (error instanceof MoverError) return error.failure;
+    if (!(error instanceof Error && 'syscall' in error)) throw error;
+    return failure(hasCode(error, 'ENOSPC', 'EDQUOT') ? 'VolumeFull' : 'PathUnusable', error.message);
+  }
+}
+
+function check(run: ResticRun): void {
+  const full = run.fileErrors.find(isDiskFull);
+  if (full !== undefined) throw new MoverError(failure('VolumeFull', full.message));
+  if (run.code !== EXIT.ok && !lacksOnlyOwners(run)) throw new MoverError(failureOf(run));
+}
+
+async function replacedBy(id: string, { restic }: Place): Promise<readonly Download[]> {
+  const { run, value } = await query(restic, ['snapshots', `--tag=${REPLACED_TAG}${id}`]);
+  check(run);
+  const downloads = arrayAt(value).map((one) => ({
+    snapshot: textAt(one, 'id') ?? '',
+    bytes: numberAt(one, 'summary', 'total_bytes_processed') ?? 0,
+  }));
+  if (downloads.length === 0) throw refusal('that restore changed no file, or is more than 30 days old');
+  return downloads.toReversed();
+}
+
+/** Selects what the volume lacks, so that a few files of a large folder need little room. */
+async function differences(snapshot: string, path: string, place: Place): Promise<readonly Download[]> {
+  const downloads: { snapshot: string; paths: string[]; bytes: number }[] = [];
+  let count = 0;
+  const onLine = (line: string): void => {
+    const node = parseJson(line);
+    const name = textAt(node, 'path');
+    if (name === undefined) return;
+    count += 1;
+    let last = downloads.at(-1);
+    if (last === undefined || !isWithin(name, last.paths.slice(-1))) {
+      if (isUnchanged(node, join(place.volume, name))) return;
+      if (last === undefined || last.paths.length === MAX_PATTERNS) {
+        last = { snapshot, paths: [], bytes: 0 };
+        downloads.push(last);
+      }
+      // restic lists a name that is not UTF-8 inexactly, so it is selected through its folder.
+      last.paths.push(name.includes('\uFFFD') ? dirname(name) : name);
+    }
+    last.bytes += numberAt(node, 'size') ?? 0;
+  };
+  const args = ['ls', snapshot, path, '--recursive', '--json', '--no-lock'];
+  check(await place.restic(args, { progress: {}, onLine }));
+  if (count === 0) throw refusal(`${path} is not in this recovery point`);
+  return downloads;
+}
+
+/** A program can set the modification time back, but not the ctime. */
+function isUnchanged(node: unknown, path: string): boolean {
+  const stats = ifAccessible(() => lstatSync(path));
+  if (stats === undefined) return false;
+  const timeOf = (field: string): number => Date.parse(textAt(node, field) ?? '');
+  if (textAt(node, 'type') !== 'dir')
+    return Math.floor(stats.mtimeMs) === timeOf('mtime') && Math.floor(stats.ctimeMs) <= timeOf('ctime');
+  const isOwnerKept = stats.uid === numberAt(node, 'uid') && stats.gid === numberAt(node, 'gid');
+  return (
+    stats.isDirectory() && isOwnerKept && (stats.mode & 0o777) === ((numberAt(node, 'mode') ?? 0) & 0o777)
+  );
+}
+
+async function apply(
+  { snapshot, paths, bytes }: Download,
+  { id, path }: PutBackOperation,
+  { volume, restic }: Place,
+): Promise<void> {
+  const { bavail, bsize } = statfsSync(volume);
+  if (bytes > bavail * bsize * USABLE_SPACE) {
+    const detail = `the files need ${formatBytes(bytes)}, and ${formatBytes(bavail * bsize)} are free`;
+    throw new MoverError(failure('VolumeFull', detail));
+  }
+  mkdirSync(join(volume, WORK_FOLDER), { mode: 0o700 });
+  using work = pin(volume, `/${WORK_FOLDER}`);
+  const folders = { volume, downloaded: join(work.path, DOWNLOADED), replaced: join(work.path, id) };
+  const flags = [
+    `--target=${join(folders.downloaded, paths === undefined ? '' : FILES)}`,
+    ...(paths ?? []).map((one) => `--include=${one === '/' ? '/*' : literalPattern(one)}`),
+  ];
+  check(await restic(['restore', snapshot, ...flags, ...RESTORE_FLAGS], { progress: {} }));
+  // Otherwise a node crash could leave empty files under the application's names.
+  await flush(volume);
+  mkdirSync(folders.replaced);
+  merge(Buffer.from(path).toString('latin1'), folders);
+  withdraw(folders);
+  await flush(volume);
+}
+
+/** Replaced files leave the volume only once the repository has them. */
+async function uploadReplaced({ volume, keeper }: Place): Promise<void> {
+  if (!existsSync(join(volume, WORK_FOLDER))) return;
+  using work = pin(volume, `/${WORK_FOLDER}`);
+  const discard = (): void => rmSync(join(work.path, DOWNLOADED), { recursive: true, force: true });
+  discard();
+  for (const id of readdirSync(work.path).filter((name) => /^\w+$/.test(name))) {
+    using folder = pin(volume, `/${WORK_FOLDER}/${id}`);
+    const args = ['backup', '.', '--json', '--force', '--host=antipode', `--tag=${REPLACED_TAG}${id}`];
+    const upload = () => keeper([...args, '--retry-lock=2m'], { cwd: folder.path, progress: {} });
+    if (readdirSync(folder.path).length > 0) check(await upload());
+    // If the removal is interrupted, the rest must not be uploaded as a second snapshot.
+    renameSync(join(work.path, id), join(work.path, DOWNLOADED));
+    discard();
+  }
+  rmSync(join(volume, WORK_FOLDER), { recursive: true });
+}

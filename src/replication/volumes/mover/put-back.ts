@@ -1,0 +1,97 @@
+/** Runs the mover Pod that puts files back into a live volume, on the application's node. The Pod holds the state. */
+
+import { textAt } from '../../../api/fields.ts';
+import { objectKey } from '../../../api/object.ts';
+import { explainFailure } from '../../../domain/data/mover/pod.ts';
+import { isReadWriteMany } from '../../../domain/data/mover/source-node.ts';
+import type { FailureReason } from '../../../domain/data/mover/task.ts';
+import { snapshotTimeoutOf } from '../../../domain/data/volumes/snapshots.ts';
+import { MOVER_NAMESPACE } from '../../../domain/objects/own-names.ts';
+import type { Observation } from '../../../domain/records/journal/reducer.ts';
+import { listOf } from '../../../system/kube/requests.ts';
+import { PODS } from '../../../system/kube/resource-types.ts';
+import type { PutBackRequest } from '../../volume-requests.ts';
+import { MOVER_LABEL, type PointOwner } from '../kinds.ts';
+import { volumeOfClaim } from '../persistent-volumes.ts';
+import { followPod, whyNotStarted } from '../task-pods.ts';
+import { type MoverAccess, type MoverDeps, moverAccess } from './access.ts';
+import { placementOf } from './backup/placement.ts';
+import { moverId, moverMarks, moverSelector, uniqueName } from './marks.ts';
+import { startPod } from './pods.ts';
+import { removeMoverObjects } from './remove.ts';
+import { currentRepository } from './repository/current-repository.ts';
+import { createAlias } from './source-volumes.ts';
+
+type Request = PutBackRequest & { readonly mover: MoverDeps; readonly creator: PointOwner };
+
+const RETRIED: readonly FailureReason[] = ['Interrupted', 'Locked', 'Stalled', 'ResticFailed'];
+
+/** It has the form of a repository's name, and is the same for all executions. */
+const runKey = ({ claim: { metadata } }: Request): string =>
+  `put-back/${metadata.namespace}.${metadata.name}`;
+
+/** Does the next step. @throws KubeError, StoreError */
+export async function putBack(request: Request, signal: AbortSignal): Promise<Observation> {
+  const { mover, creator, region, claim, users, restic, volumes } = request;
+  const access = await moverAccess(mover, region, volumes, signal);
+  if (typeof access === 'string') return { kind: 'blocked', message: access };
+  // After a key rotation, nothing is written to the repositories of older points.
+  const keeper = await currentRepository({ ...restic, isNamedAfterPvc: false }, undefined, access, signal);
+  const labelSelector = moverSelector(creator, 'staging', runKey(request));
+  const [pod] = await listOf(region, PODS, { namespace: MOVER_NAMESPACE, labelSelector }, signal);
+  const following = { region, clock: mover.clock, startTimeout: snapshotTimeoutOf(volumes) };
+  const run = pod && (await followPod(pod, following, signal));
+  const nodes = users.map((user) => textAt(user, 'spec', 'nodeName'));
+  const node = textAt(pod, 'spec', 'nodeName');
+  // It would keep the volume from following the application.
+  const isInTheWay =
+    node !== undefined && nodes.length > 0 && !nodes.includes(node) && !isReadWriteMany(claim);
+  if (run?.kind === 'PodRunning' && !isInTheWay)
+    return { kind: 'waiting', message: `${objectKey(run.pod)} is copying`, isProgressing: true };
+  if ((run?.kind === 'PodStarting' || run?.kind === 'PodOverdue') && !isInTheWay)
+    return { kind: 'waiting', message: await whyNotStarted(run.pod, region, signal) };
+  await removeMoverObjects(region, labelSelector, signal);
+  if (run?.kind !== 'PodEnded') return start(request, keeper, access, signal);
+  const { result } = run;
+  if (result.kind === 'Failed') {
+    const message = explainFailure(result, region.name);
+    return { kind: RETRIED.includes(result.reason) ? 'blocked' : 'failed', message };
+  }
+  const hasChanged = result.kind === 'PutBack' && result.hasChanged;
+  const message = hasChanged ? 'the replaced files are kept for 30 days' : 'no file differed';
+  return { kind: 'done', message, token: keeper };
+}
+
+async function start(
+  request: Request,
+  keeper: string,
+  access: MoverAccess,
+  signal: AbortSignal,
+): Promise<Observation> {
+  const { mover, creator, region, claim, users, restic, operation } = request;
+  const id = moverId(creator, runKey(request));
+  // Two movers would share the work folder, and that of a cancelled restore may still be stopping.
+  const others = { namespace: MOVER_NAMESPACE, labelSelector: `${MOVER_LABEL}=${id}` };
+  const [other] = await listOf(region, PODS, others, signal);
+  if (other !== undefined) return { kind: 'waiting', message: `waiting for ${objectKey(other)} to stop` };
+  const volume = await volumeOfClaim(claim, region, signal);
+  if (volume === undefined) return { kind: 'failed', message: 'its PersistentVolume is gone' };
+  const inUse = { claim, volume, users, isQuiesced: false, clone: undefined, lastNode: restic.readOn?.node };
+  const placement = await placementOf(inUse, region, () => undefined, signal);
+  if (typeof placement === 'string') return { kind: 'failed', message: placement };
+  const name = uniqueName(mover, id);
+  // The cleanup of a restore removes the objects with this purpose, however it ends.
+  const marks = moverMarks(creator, 'staging', request.point, runKey(request));
+  await createAlias(volume, { region, name, marks }, mover.clock, signal);
+  // SELinux nodes relabel a writable volume, and a container with a random level can only use files without categories.
+  const seLinuxLevel = placement.seLinuxLevel ?? 's0';
+  const job = {
+    pod: { ...placement, name, marks, seLinuxLevel, volume: { claim: name, readOnly: false } },
+    repository: 'undo' in operation.source ? (request.keptIn ?? keeper) : restic.repository,
+    operation: { ...operation, kind: 'PutBack' as const, keeper: access.connection(keeper) },
+    timeout: snapshotTimeoutOf(request.volumes),
+    bytesPerSecond: undefined,
+  };
+  await startPod(access, job, signal);
+  return { kind: 'waiting', message: 'starting a mover Pod' };
+}
