@@ -57,6 +57,7 @@ test.each([
   [{ excludeKinds: ['Secret', 'Ingress'] }, true],
   [{ exclude: ['Deployment/shop/web'] }, false],
   [{ excludeKinds: ['Cluster.db.example'] }, false],
+  [{ includeKinds: [], include: ['Deployment/shop/web'] }, false],
 ])('a fence for the selection %j covers whole namespaces: %s', (selection, expected) => {
   expect(selectsAll(drScenarioSpec.shape.resources.parse({ namespaces: ['shop'], ...selection }))).toBe(
     expected,

@@ -25,10 +25,10 @@ const ownsNoPods = (kind: string): boolean => PODLESS_KINDS.some(kindMatcher([ki
 
 /** Whether the scenario selects every current and future Pod and PVC in its namespaces. */
 export function selectsAll(resources: Resources): boolean {
-  const { namespaces, labelSelector, includeKinds = [], excludeKinds = [], exclude = [] } = resources;
+  const { namespaces, labelSelector, includeKinds, excludeKinds = [], exclude = [] } = resources;
   if (namespaces.some(isSystemNamespace)) return false;
   const excludedKinds = [...excludeKinds, ...exclude.map(kindIn)];
-  return labelSelector === undefined && includeKinds.length === 0 && excludedKinds.every(ownsNoPods);
+  return labelSelector === undefined && includeKinds === undefined && excludedKinds.every(ownsNoPods);
 }
 
 /** Single settings, such as a Secret that differs by region, may be excluded without giving up the application. */
