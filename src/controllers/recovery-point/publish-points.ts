@@ -120,7 +120,8 @@ function needsUpdate(before: RecoveryPointStatus, now: RecoveryPointStatus): boo
 /** Deletes only the object. The data is pruned later, or stays in a previous store. @throws KubeError */
 async function drop({ object }: PointObject, objective: Cluster, signal: AbortSignal): Promise<void> {
   const type = resourceOf(recoveryPointKind);
-  await objective.mergePatch(type, object.metadata, { metadata: { finalizers: null } }, signal);
+  const finalizers = object.metadata.finalizers?.filter((one) => one !== POINT_FINALIZER) ?? [];
+  await objective.mergePatch(type, object.metadata, { metadata: { finalizers } }, signal);
   await removeExactly(objective, type, object, signal);
 }
 
