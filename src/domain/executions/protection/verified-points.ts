@@ -1,5 +1,6 @@
 /** Finds a scenario's newest verified recovery point, and explains why there is no usable one. Pure. */
 import type { PointStatus } from '../../../api/v1alpha1/dr-scenario-points.ts';
+import { counted } from '../../base/first-few.ts';
 import { fromRfc3339 } from '../../base/time.ts';
 import { sourceReadAt } from '../../data/points/point-age.ts';
 import {
@@ -48,6 +49,6 @@ export function explainUnverifiedPoints(points: readonly PointStatus[], region: 
     points.filter((one) => !one.historyOnly && !isUnreadable(one) && !isDataElsewhere(one, region)),
   );
   if (newest === undefined || points.some(isVerified)) return undefined;
-  const more = others.length === 0 ? '' : ` and ${others.length} older ones`;
+  const more = others.length === 0 ? '' : ` and ${counted(others.length, 'older point')}`;
   return `no recovery point has been verified against the source yet. The store has ${newest.name} from ${newest.capturedAt}${more}: a manually created DRExecution can use it after reading it back in full, but an automatic failover cannot`;
 }
