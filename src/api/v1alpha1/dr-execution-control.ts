@@ -61,7 +61,7 @@ export const inspect = z
       .describe('For Diff: the other recovery point. Default: the active region.'),
     pvc: textMatching(/^[-a-z0-9]+\/[-.a-z0-9]+$/, 'must be `namespace/name`', { max: 317 })
       .optional()
-      .describe('For List and Download: the PVC, as `namespace/name`.'),
+      .describe('For List and Download: the PVC, as `namespace/name`. Without it, List lists the PVCs.'),
     path: textMatching(/^\/[\s\S]*$/, 'must start with a slash', { max: 4096 })
       .default('/')
       .describe('The path within the volume.'),
@@ -71,8 +71,8 @@ export const inspect = z
   })
   .meta(
     validatedBy({
-      rule: "(self.action == 'Diff') != has(self.pvc)",
-      message: '`pvc` is required for List and Download, and not allowed for Diff',
+      rule: "self.action == 'List' || (self.action == 'Diff') != has(self.pvc)",
+      message: '`pvc` is required for Download, and not allowed for Diff',
     }),
   );
 export type InspectRequest = z.infer<typeof inspect>;

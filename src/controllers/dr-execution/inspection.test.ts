@@ -6,6 +6,7 @@ import { objectKey } from '../../api/object.ts';
 import { drExecutionSpec } from '../../api/v1alpha1/dr-execution.ts';
 import { drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { PointStatus } from '../../api/v1alpha1/dr-scenario-points.ts';
+import { parsePvcList } from '../../domain/data/points/point-contents.ts';
 import type { OpenPoint } from '../../replication/engine.ts';
 import { objectDigest } from '../../replication/objects/digest.ts';
 import { inspectionOffer } from './inspection.ts';
@@ -17,6 +18,7 @@ async function open(name: string): Promise<OpenPoint> {
   const objects = [
     anObject('ConfigMap', `${name}/same`, { data: { a: 'b' } }),
     anObject('ConfigMap', `${name}/changed`, { data: { a: name } }),
+    anObject('PersistentVolumeClaim', `${name}/data`),
   ];
   const entries = objects.map((object) => ({
     key: objectKey(object),
@@ -25,16 +27,28 @@ async function open(name: string): Promise<OpenPoint> {
     resourceVersion: '1',
     bytes: 1,
   }));
+  // The point lacks the second PVC, as it does if the access rules deny it.
+  const volumes = ['data', 'denied'].map((pvc) => ({
+    claim: `PersistentVolumeClaim/${name}/${pvc}`,
+    strategy: 'SnapshotHandle' as const,
+    reason: '',
+  }));
   return {
     digest: name,
-    manifest: manifestOf({ name, sourceRegion: name, objects: entries, units: objects.map(objectKey) }),
+    manifest: manifestOf({
+      name,
+      sourceRegion: name,
+      objects: entries,
+      units: objects.map(objectKey),
+      volumes,
+    }),
     object: (key) => objects.find((object) => objectKey(object) === key),
   };
 }
 
 const listed = (name: string) => ({ name, digest: name, capturedAt: AT, objects: 2, bytes: 1 });
 
-function diffAfterFailback(earlier: Partial<PointStatus>) {
+function inspectAfterFailback(earlier: Partial<PointStatus>, action: 'Diff' | 'List' = 'Diff') {
   const acceptedSpec = drScenarioSpec.parse({
     source: { region: 'west' },
     recovery: { region: 'north' },
@@ -51,7 +65,7 @@ function diffAfterFailback(earlier: Partial<PointStatus>) {
   const deps: unknown = { points: () => ({ open }) };
   return inspectionOffer(
     { object, namespace: 'dr', name: 'diff', generation: 1, spec, status: {} },
-    { action: 'Diff', against: 'west', path: '/', recipient: '' },
+    { action, against: 'west', path: '/', recipient: '' },
     {
       object,
       isDeleted: false,
@@ -66,7 +80,7 @@ function diffAfterFailback(earlier: Partial<PointStatus>) {
 test.each([AT, undefined])(
   'a point from before a move has the names of the active region (verified: %s)',
   async (verifiedAt) => {
-    const offer = diffAfterFailback({ historyOnly: true, verifiedAt });
+    const offer = inspectAfterFailback({ historyOnly: true, verifiedAt });
     assert('read' in offer);
 
     const diff = await text(offer.read(new AbortController().signal));
@@ -75,9 +89,18 @@ test.each([AT, undefined])(
   },
 );
 
+test('a List without a PVC has the PVCs of the point, with the names of the active region', async () => {
+  const offer = inspectAfterFailback({ historyOnly: true, verifiedAt: AT }, 'List');
+  assert('read' in offer);
+
+  expect(parsePvcList(await text(offer.read(new AbortController().signal)))).toEqual([
+    { claim: 'PersistentVolumeClaim/west/data', strategy: 'SnapshotHandle', isDatabase: false },
+  ]);
+});
+
 test.each([{ foreign: true }, { damage: 'truncated' }] as const)(
   'an unverified point with %o is refused',
   (facts) => {
-    expect(diffAfterFailback(facts)).toMatchObject({ rule: 'NoVerifiedRecoveryPoint' });
+    expect(inspectAfterFailback(facts)).toMatchObject({ rule: 'NoVerifiedRecoveryPoint' });
   },
 );

@@ -11,6 +11,7 @@ import type { PointStatus } from '../../api/v1alpha1/dr-scenario-points.ts';
 import { withConditions } from '../../domain/base/conditions.ts';
 import { counted } from '../../domain/base/first-few.ts';
 import { elapsed, fromRfc3339, millis, minutes, seconds, toRfc3339 } from '../../domain/base/time.ts';
+import type { PvcEntry } from '../../domain/data/points/point-contents.ts';
 import { inStoreOf } from '../../domain/data/points/point-data.ts';
 import { type Refusal, refuse, scenarioNotFound } from '../../domain/executions/admission/admit.ts';
 import {
@@ -90,6 +91,8 @@ export function inspectionOffer(
     deps,
   };
   const offer = { uid: execution.object.metadata.uid ?? '', recipient };
+  if (action === 'List' && pvc === undefined)
+    return { ...offer, what: `the PVCs in ${point.name}`, read: (signal) => pvcs(point, reading, signal) };
   return action === 'Diff'
     ? {
         ...offer,
@@ -134,6 +137,21 @@ const denialOf = ({ manifest: { leftOut, lacks = [] } }: OpenPoint, key: string)
   leftOut.some((left) => left.key === key && left.reason === 'AccessDenied')
     ? lacks.filter(({ object }) => object === key).map(describeFinding)[0]
     : undefined;
+
+async function* pvcs(chosen: PointFacts, reading: Reading, signal: AbortSignal): AsyncIterable<Uint8Array> {
+  const point = await open(chosen, reading, signal);
+  const entries = (point.manifest.volumes ?? [])
+    .filter(({ claim }) => point.object(claim) !== undefined)
+    .map(
+      ({ claim, strategy, restic, databases = [] }): PvcEntry => ({
+        claim,
+        strategy,
+        copiedAs: restic && (restic.blocks === undefined ? 'Files' : 'Blocks'),
+        isDatabase: databases.length > 0,
+      }),
+    );
+  yield Buffer.from(JSON.stringify(entries));
+}
 
 async function* files(
   chosen: PointFacts,

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { parseDiff } from '../../domain/data/points/point-contents.ts';
 import { objectDiff } from './object-diff.ts';
 
 const object = (kind: string, value: string, metadata = {}) => ({
@@ -35,5 +36,25 @@ test('shows only the changed line of a file, and summarises a rewritten one', ()
       .split('\n');
 
   expect(diffTo(file('old').replace('old 500', 'new 500'))).toHaveLength(9);
-  expect(diffTo(file('new'))).toHaveLength(1);
+  expect(diffTo(file('new'))).toHaveLength(2);
+});
+
+test('can be read back, and only objects of the earlier point can be restored', () => {
+  const [before, after] = [object('ConfigMap', 'x'), object('ConfigMap', 'y\ndeleted Secret/shop/key\n')];
+  const diff = [
+    objectDiff('ConfigMap/shop/changed', before, after),
+    objectDiff('ConfigMap/shop/added', undefined, after),
+    objectDiff('Role.rbac.authorization.k8s.io/shop/a: b', before, undefined),
+    'not compared: 1 object\n',
+  ].join('');
+
+  const changes = parseDiff(diff);
+
+  expect(changes.map(({ key }) => key)).toEqual([
+    'ConfigMap/shop/changed',
+    undefined,
+    'Role.rbac.authorization.k8s.io/shop/a: b',
+    undefined,
+  ]);
+  expect(changes.map(({ heading, lines }) => `${heading}\n${lines}`).join('')).toBe(diff);
 });

@@ -21,7 +21,7 @@ export function objectDiff(
     context: 3,
     maxEditLength: MAX_CHANGED_LINES,
   });
-  if (patch === undefined) return `changed ${key}: more than ${MAX_CHANGED_LINES} lines differ\n`;
+  if (patch === undefined) return `changed ${key}\n  more than ${MAX_CHANGED_LINES} lines differ\n`;
   const hunks = patch.hunks.map(({ lines }) => lines.map((line) => `  ${line}\n`).join(''));
   return hunks.length === 0 ? '' : `changed ${key}\n${hunks.join('   ...\n')}`;
 }

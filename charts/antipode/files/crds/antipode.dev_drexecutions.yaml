@@ -329,8 +329,8 @@ spec:
                 inspect:
                   description: 'For an Inspect: what to read.'
                   x-kubernetes-validations:
-                    - rule: (self.action == 'Diff') != has(self.pvc)
-                      message: '`pvc` is required for List and Download, and not allowed for Diff'
+                    - rule: self.action == 'List' || (self.action == 'Diff') != has(self.pvc)
+                      message: '`pvc` is required for Download, and not allowed for Diff'
                   type: object
                   properties:
                     action:
@@ -349,7 +349,7 @@ spec:
                       minLength: 1
                       maxLength: 253
                     pvc:
-                      description: 'For List and Download: the PVC, as `namespace/name`.'
+                      description: 'For List and Download: the PVC, as `namespace/name`. Without it, List lists the PVCs.'
                       x-kubernetes-validations:
                         - rule: self.matches(r'^[-a-z0-9]+/[-.a-z0-9]+$')
                           message: must be `namespace/name`
