@@ -49,7 +49,10 @@ export async function survey(
   const data =
     claims.length === 0
       ? NO_DATA
-      : plannedData(chooseAll(await volumeFacts(request, signal), spec, regionPairOf(spec, regions), trials));
+      : plannedData(
+          chooseAll(await volumeFacts(request, signal), spec, regionPairOf(spec, regions), trials),
+          spec,
+        );
   const warnings = [
     ...readerWarnings(collection, dependencies, view, spec.source.region),
     ...(data.warnings ?? []),

@@ -180,7 +180,7 @@ function describe(volume: PointVolume, isMissing: boolean): VolumeStatus {
     ...definedFields({ instant: asOf, preparedBy, pausedMillis, database, snapshotDriver, snapshotMillis }),
     ...definedFields({ slowSnapshots: slowSnapshots?.message, snapshotLocation: volume.snapshot?.location }),
     ...(volume.carriedFrom !== undefined && { copyError: volume.copyError }),
-    ...(isCaptured && { consistency: volume.consistency ?? 'Crash' }),
+    ...((isCaptured || volume.consistency === 'None') && { consistency: volume.consistency ?? 'Crash' }),
     ...(restic && {
       ...(restic.excludedPaths && { excludedPaths: restic.excludedPaths.slice(0, MAX_LISTED_PATHS) }),
       ...(restic.blocks && { blocks: restic.blocks.untracked === undefined ? 'Tracked' : 'Compared' }),

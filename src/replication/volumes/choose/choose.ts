@@ -1,6 +1,8 @@
 /** Chooses a replication method for each PVC of a recovery point from what is currently known. */
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { firstFew } from '../../../domain/base/first-few.ts';
+import { profilesOf } from '../../../domain/data/databases/profiles.ts';
+import { candidatesIn, matchesSpec } from '../../../domain/data/databases/recognise.ts';
 import { withDriverConsistency } from '../../../domain/data/volumes/drivers.ts';
 import { requestedStrategy } from '../../../domain/data/volumes/requested-strategy.ts';
 import { sameStorageWarnings } from '../../../domain/data/volumes/same-storage.ts';
@@ -102,12 +104,13 @@ export function describeVolumes(choices: Choices, copies: Copies): VolumeData {
 }
 
 /** Previews how each PVC would be copied if a recovery point were captured now. */
-export function plannedData(choices: Choices): VolumeData {
-  const volumes = [...choices].map(([claim, { choice }]): PointVolume => {
+export function plannedData(choices: Choices, { replication }: DRScenarioSpec): VolumeData {
+  const volumes = [...choices].map(([claim, { choice, surveyed }]): PointVolume => {
     const strategy = chosenMethod(choice);
-    return strategy === undefined || choice.kind === 'impossible'
-      ? notCopied(claim, choice)
-      : { claim, strategy, reason: choice.reason };
+    if (strategy === undefined || choice.kind === 'impossible') return notCopied(claim, choice);
+    const isLive =
+      choice.kind === 'mover' && choice.snapshot === undefined && isReadInUse(surveyed, replication);
+    return { claim, strategy, reason: choice.reason, ...(isLive && { consistency: 'None' }) };
   });
   const losesData = ({ choice }: { readonly choice: Choice }): boolean =>
     choice.kind === 'impossible' || (choice.kind === 'exclude' && choice.hasData);
@@ -116,6 +119,18 @@ export function plannedData(choices: Choices): VolumeData {
     warnings: storageWarnings(volumes, choices),
     withoutData: [...choices].flatMap(([claim, entry]) => (losesData(entry) ? [claim] : [])),
   };
+}
+
+/** Whether a direct read would find running Pods that no hook or database profile prepares, as far as their specs show. */
+function isReadInUse(
+  { users, isQuiesced, facts }: SurveyedPvc,
+  { databases }: DRScenarioSpec['replication'],
+): boolean {
+  const containers = users.flatMap((pod) => candidatesIn(pod, new Set([facts.claim])));
+  const isDatabase = profilesOf(databases).some((profile) =>
+    containers.some((one) => matchesSpec(profile, one)),
+  );
+  return users.length > 0 && !isQuiesced && !isDatabase && facts.isSnapshotView !== true;
 }
 
 function storageWarnings(volumes: readonly PointVolume[], choices: Choices): readonly string[] {
