@@ -124,3 +124,18 @@ it('the preview shows the predicted downtime, and refuses a final capture that w
   expect(consequences[0]).toContain('about 10m30s');
   expect(blocker).toContain('failover.stepTimeout');
 });
+
+it.each([
+  [undefined, 2],
+  [true, 0],
+] as const)(
+  'a failback names unreplicated changes, unless they predate a lossless move (%s)',
+  (lossless, warnings) => {
+    const { placement, ...rest } = reversedStatus();
+    const status = { ...rest, placement: { ...placement, departure: { recoveryPoint: 'p', lossless } } };
+
+    const { consequences } = previewMove(factsOf(aScenario(status, [closable])));
+
+    expect(consequences.filter((text) => /data\.mode|shop\/db/.test(text))).toHaveLength(warnings);
+  },
+);

@@ -4,7 +4,7 @@
  * never invent one. Pure.
  */
 import type { DRExecutionSpec } from '../../../api/v1alpha1/dr-execution.ts';
-import { firstLines } from '../../base/first-few.ts';
+import { counted, firstFew, firstLines } from '../../base/first-few.ts';
 import { formatBytes } from '../../base/progress.ts';
 import { formatDuration, type Millis, millis, seconds } from '../../base/time.ts';
 import { manualStepWarnings } from '../../data/startup/manual-steps.ts';
@@ -113,6 +113,18 @@ export function liveCopyWarnings({ scenario }: ScenarioFacts): readonly string[]
   ];
 }
 
+/** What a move back replaces in the region that a failover has left. */
+export function unreplicatedWarnings({ status }: ScenarioFacts['scenario']): readonly string[] {
+  const { divergence, placement } = status;
+  // After a planned move, the status still has the changes from an earlier failover.
+  if (divergence === undefined || placement?.departure?.lossless === true) return [];
+  const { region, objects, changes, claims, file } = divergence;
+  if (region !== placement?.left?.region) return [];
+  const ofObjects = `${region} has unreplicated changes to ${counted(objects, 'object')}, which are replaced and stay only in ${file}: ${firstFew(changes, 5, '; ')}`;
+  const ofPvcs = `${region} may have unreplicated data in ${firstFew(claims, 5)}, which is not merged and stays only on retained volumes`;
+  return [objects > 0 ? ofObjects : [], claims.length > 0 ? ofPvcs : []].flat();
+}
+
 export interface FailoverPreview {
   readonly from: string;
   readonly to: string;
@@ -152,7 +164,7 @@ export function failoverWarnings(facts: ScenarioFacts, { point }: FailoverPrevie
   const { recoveryPoint, recoveryPoints } = facts.scenario.status;
   const feasible = conditionOf(facts, 'Feasible');
   const preflight = feasible?.status === 'False' ? [feasible.message] : [];
-  const common = [...liveCopyWarnings(facts), ...preflight];
+  const common = [...unreplicatedWarnings(facts.scenario), ...liveCopyWarnings(facts), ...preflight];
   if (point === recoveryPoint?.name)
     return [...gapWarnings(facts, 'VolumeDataNotCopied', 'PreflightFailed'), ...common];
   const { unmetNeeds, damage } = recoveryPoints?.find(({ name }) => name === point) ?? {};
@@ -227,6 +239,7 @@ export function previewMove(
     ...(status.placement?.left?.region === to
       ? [`the application's leftover objects in ${to} are replaced`]
       : []),
+    ...unreplicatedWarnings(facts.scenario),
     `if a step fails before DNS is switched, the application is rolled back to ${from}, without any writes that ${to} has accepted`,
     ...gapWarnings(facts, 'VolumeDataNotCopied'),
     ...failoverNotes(facts).map((note) => `note: ${note}`),

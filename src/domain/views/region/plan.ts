@@ -43,6 +43,7 @@ import {
   liveCopyWarnings,
   OF_NEWEST_POINT,
   previewFailover,
+  unreplicatedWarnings,
   unswitchedHostsOf,
 } from '../overview/previews.ts';
 import { whyTooNew } from './earlier-time.ts';
@@ -132,7 +133,7 @@ export function planRegion(
       warnings: [
         ...warnings.filter((text) => text !== blocker),
         ...warningsOf(scenario),
-        ...(moves(request.kind) ? unswitchedHostsOf(scenario) : []),
+        ...(moves(request.kind) ? [...unreplicatedWarnings(scenario), ...unswitchedHostsOf(scenario)] : []),
       ],
     };
   });
