@@ -3,6 +3,7 @@ import type { ComponentChildren } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { UNVERIFIED } from '../src/domain/executions/liveness/liveness.ts';
 import { isDown } from '../src/domain/views/overview/outage.ts';
+import { logOut } from './live/session.ts';
 import { useWorld } from './live/use-live.ts';
 import type { World } from './live/world.ts';
 import { Execution } from './pages/execution/execution.tsx';
@@ -10,7 +11,7 @@ import { Overview } from './pages/overview/overview.tsx';
 import { Region } from './pages/region/region.tsx';
 import { Scenario } from './pages/scenario/scenario.tsx';
 import { Change, Wizard } from './pages/wizard/wizard.tsx';
-import { Account } from './parts/account.tsx';
+import { Button } from './parts/button.tsx';
 import { Paragraphs, StaleNotice } from './parts/notice.tsx';
 import { Title } from './parts/section.tsx';
 import { State } from './parts/state.tsx';
@@ -81,7 +82,7 @@ export function App() {
           </a>
         )}
         <ConnectionStatus world={world} />
-        <Account />
+        <Account world={world} />
       </header>
       <main id="main" class={isStale ? 'stale' : undefined}>
         <StaleNotice />
@@ -89,15 +90,28 @@ export function App() {
           <p class="quiet">The console {UNVERIFIED}.</p>
         )}
         <Notices world={world} />
-        {world.isListed && world.liveness !== undefined ? (
+        {!world.isListed || world.liveness === undefined ? (
+          <Title>Reading the cluster…</Title>
+        ) : world.areScenariosKnown ? (
           <Page route={route} lost={failedRegions[0]} />
         ) : (
-          <Title>Reading the cluster…</Title>
+          <Unreadable isConnected={world.connectionError === undefined} />
         )}
       </main>
     </>
   );
 }
+
+/** Takes the place of every page, since each would state that nothing is protected. */
+const Unreadable = ({ isConnected }: { isConnected: boolean }) => (
+  <header class="page-head">
+    <Title>The scenarios cannot be read</Title>
+    <p hidden={!isConnected}>
+      If you may read only one namespace, name it: run <code>kubectl dr console -n NAMESPACE</code>, or enter
+      it when you log in.
+    </p>
+  </header>
+);
 
 function Page({ route, lost }: { route: Route; lost: string | undefined }): ComponentChildren {
   switch (route.page) {
@@ -113,7 +127,7 @@ function Page({ route, lost }: { route: Route; lost: string | undefined }): Comp
     case 'execution':
       return <Execution key={`${route.namespace}/${route.name}`} {...route} />;
     case 'new':
-      return <Wizard key="new" />;
+      return <Wizard key="new" step={route.step} />;
     case 'change':
       return <Change key={`${route.namespace}/${route.name}`} {...route} />;
     case 'region':
@@ -146,6 +160,19 @@ function skipToContent(event: Event): void {
   document.querySelector<HTMLElement>('h1')?.focus();
 }
 
+const Account = ({ world: { session } }: { world: World }) =>
+  session?.user === undefined ? null : (
+    <span class="account">
+      <span class="hidden">Logged in as </span>
+      <bdi>{session.user.name}</bdi>
+      {session.user.canLogOut && (
+        <Button variant="plain" onClick={() => void logOut()}>
+          Log out
+        </Button>
+      )}
+    </span>
+  );
+
 const ConnectionStatus = ({ world }: { world: World }) => (
   <span class={world.connectionError === undefined ? 'fresh' : 'fresh cut'}>
     {world.session?.context !== undefined && (
@@ -175,9 +202,18 @@ const Notices = ({ world: { connectionError, now, remarks } }: { world: World })
   <div role="status" class={connectionError !== undefined || remarks.length > 0 ? 'notice' : ''}>
     {connectionError !== undefined && (
       <p>
-        No connection to the cluster ({connectionError}). This page shows the state at {clock(now)} UTC and
-        reconnects automatically. Running executions are not affected by this connection. If the cluster
-        itself is lost, use emergency recovery: <code>kubectl dr recover --help</code>
+        No connection to the {connectionError.to} ({connectionError.why}). This page shows the state at{' '}
+        {clock(now)} UTC, and keeps trying to reconnect. Running executions are not affected by this
+        connection.{' '}
+        {connectionError.to === 'cluster' ? (
+          <>
+            If the cluster itself is lost, use emergency recovery: <code>kubectl dr recover --help</code>
+          </>
+        ) : (
+          <>
+            If <code>kubectl dr console</code> has stopped, run it again and open the address that it prints.
+          </>
+        )}
       </p>
     )}
     {connectionError === undefined && <Paragraphs texts={remarks} />}

@@ -1,25 +1,32 @@
 /**
  * Maps the URL hash to a page: `#/`, `#/scenario/<namespace>/<name>` and `#/execution/<namespace>/<name>`. `#/new` and
- * `#/change/…` open the wizard. `#/failover/…` is the scenario page with the failover dialog open, and `#/failovers`
- * is the page of the region that is down, like `#/region/<name>`. Pure.
+ * `#/change/…` open the wizard, and may end with a step. `#/failover/…` is the scenario page with the failover dialog
+ * open, and `#/failovers` is the page of the region that is down, like `#/region/<name>`. Pure.
  */
 import type { NamespacedName } from '../src/domain/records/scenario/replicator-subjects.ts';
 
-type Page = 'scenario' | 'failover' | 'execution' | 'change';
+type Page = 'scenario' | 'failover' | 'execution';
 export type Route =
-  | { readonly page: 'overview' | 'failovers' | 'new' }
+  | { readonly page: 'overview' | 'failovers' }
+  | { readonly page: 'new'; readonly step: number }
+  | ({ readonly page: 'change'; readonly step: number } & NamespacedName)
   | { readonly page: 'region'; readonly name: string }
   | ({ readonly page: Page } & NamespacedName);
 
 export function routeOf(hash: string): Route {
-  const [page, namespace, name] = hash.replace(/^#\/?/, '').split('/').map(decoded);
-  if (page === 'failovers' || page === 'new') return { page };
+  const [page, namespace, name, step] = hash.replace(/^#\/?/, '').split('/').map(decoded);
+  if (page === 'failovers') return { page };
+  if (page === 'new') return { page, step: stepOf(namespace) };
+  if (page === 'change' && namespace && name) return { page, namespace, name, step: stepOf(step) };
   if (page === 'region' && namespace) return { page, name: namespace };
   return isPage(page) && namespace && name ? { page, namespace, name } : { page: 'overview' };
 }
 
 const isPage = (text: string | undefined): text is Page =>
-  text === 'scenario' || text === 'failover' || text === 'execution' || text === 'change';
+  text === 'scenario' || text === 'failover' || text === 'execution';
+
+/** An address counts the steps from 1, and a route from 0. */
+const stepOf = (text = ''): number => (/^[1-9]$/.test(text) ? Number(text) - 1 : 0);
 
 /** A malformed escape sequence is kept as it is, so that it matches no object instead of throwing. */
 function decoded(part: string): string {
@@ -32,7 +39,7 @@ function decoded(part: string): string {
 
 export const regionHref = (name: string): string => `#/region/${encodeURIComponent(name)}`;
 const href =
-  (page: Page) =>
+  (page: Page | 'change') =>
   ({ namespace, name }: NamespacedName): string =>
     `#/${page}/${encodeURIComponent(namespace)}/${encodeURIComponent(name)}`;
 export const scenarioHref = href('scenario');

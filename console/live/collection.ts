@@ -3,8 +3,10 @@ import type { z } from 'zod';
 import { parseResource } from '../../src/api/v1alpha1/parse.ts';
 import type { Follower, Item } from './list-watch.ts';
 
-export interface Collection<One> extends Follower {
+interface Collection<One> extends Follower {
   readonly all: () => readonly One[];
+  /** Adds an object that the page has created, unless the watch was faster. */
+  readonly created: (item: Item) => void;
   /** Objects that this version cannot read, with the reason. */
   readonly unreadable: () => readonly string[];
   /** Whether the first list request has completed. */
@@ -39,6 +41,10 @@ export function collection<Spec, Status, One>(
     unreadable: () => (unreadable ??= [...entries.values()].flatMap(({ why }) => why ?? [])),
     isListed: () => isListed,
     problem: () => problem,
+    created(item) {
+      if (!entries.has(keyOf(item))) put(item);
+      changed();
+    },
     replaced(items) {
       entries.clear();
       for (const item of items) put(item);

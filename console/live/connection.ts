@@ -6,11 +6,10 @@ import { type Instant, instant } from '../../src/domain/base/time.ts';
 import { type FollowDeps } from './list-watch.ts';
 import { answered, messageOf, RefusedError, timeOf } from './requests.ts';
 
-export interface ConnectionMonitor {
-  /** The cluster's time. It stops while the cluster is unreachable. */
-  readonly now: () => Instant;
-  /** The connection error. Undefined while the cluster is reachable. */
-  readonly lost: () => string | undefined;
+export interface ConnectionLoss {
+  /** The console's own server, or the cluster behind it. */
+  readonly to: 'console' | 'cluster';
+  readonly why: string;
 }
 
 export interface ConnectionDeps extends Pick<FollowDeps, 'fetch' | 'sleep'> {
@@ -28,9 +27,9 @@ export function monitorConnection(
   deps: ConnectionDeps,
   signal: AbortSignal,
   onChange: () => void,
-): ConnectionMonitor {
+) {
   let clockOffset = Date.now() - deps.tick();
-  let lost: { readonly at: number; readonly why: string } | undefined;
+  let lost: (ConnectionLoss & { readonly at: number }) | undefined;
   const syncClock = (response: Response): void => {
     const at = timeOf(response);
     if (at !== undefined && Math.abs(at - deps.tick() - clockOffset) > CLOCK_TOLERANCE)
@@ -38,17 +37,17 @@ export function monitorConnection(
   };
   const poll = async (): Promise<void> => {
     const startedAt = deps.tick();
+    let response: Response | undefined;
     try {
-      const response = await deps.fetch(path, {
+      response = await deps.fetch(path, {
         signal: AbortSignal.any([signal, AbortSignal.timeout(POLL_INTERVAL)]),
       });
       syncClock(response);
       await answered(response);
       lost = undefined;
     } catch (error) {
-      // A user who may not list regions is still connected.
-      const isReachable = error instanceof RefusedError && error.status < 500;
-      lost = isReachable ? undefined : (lost ?? { at: startedAt, why: messageOf(error) });
+      const to = lostEnd(error, response);
+      lost = to && { to, why: messageOf(error), at: lost?.at ?? startedAt };
     }
     onChange();
   };
@@ -58,5 +57,20 @@ export function monitorConnection(
       await deps.sleep(POLL_INTERVAL, signal);
     }
   })();
-  return { now: () => instant((lost?.at ?? deps.tick()) + clockOffset), lost: () => lost?.why };
+  return {
+    /** The cluster's time. It stops while the cluster is unreachable. */
+    now: (): Instant => instant((lost?.at ?? deps.tick()) + clockOffset),
+    lost: (): ConnectionLoss | undefined => lost,
+  };
+}
+
+function lostEnd(error: unknown, response: Response | undefined): ConnectionLoss['to'] | undefined {
+  // The browser throws a TypeError if it cannot connect, and another error after a timeout.
+  if (!(error instanceof RefusedError)) return error instanceof TypeError ? 'console' : 'cluster';
+  // An ingress without a backend sends a page of its own.
+  if (error.status >= 500)
+    return response?.headers.get('content-type')?.includes('json') ? 'cluster' : 'console';
+  // A user who may not list regions is still connected. A restarted console rejects the session without a reason.
+  if (error.status === 403) return error.reason === undefined ? 'console' : undefined;
+  return error.status === 401 ? 'cluster' : undefined;
 }

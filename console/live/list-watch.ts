@@ -12,6 +12,7 @@ export const item = z.object({
   metadata: z.object({
     name: z.string(),
     uid: z.string().default(''),
+    generation: z.int().default(0),
     namespace: z.string().default(''),
     creationTimestamp: z.string().default(''),
     deletionTimestamp: z.string().exactOptional(),

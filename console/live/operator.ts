@@ -40,7 +40,7 @@ export async function monitorOperator(
     try {
       const response = await fetch(`${API}/regionhealths`);
       const [now, regions = []] = [timeOf(response), await itemsOf(response)];
-      if (regions.length === 0) scenarios = await readScenarios(fetch, await deps.namespace());
+      if (regions.length === 0) scenarios = await readScenarios(fetch, deps.namespace);
       const leases = (await Promise.all(leasesToRead(regions).map(readLease))).flat();
       liveness = now === undefined ? UNKNOWN : livenessOf({ now, regions, scenarios, leases });
     } catch {
@@ -59,9 +59,10 @@ async function itemsOf(response: Response): Promise<Resources | undefined> {
     : list.parse(await (await answered(response)).json()).items;
 }
 
-async function readScenarios(fetch: Fetch, namespace: string | undefined): Promise<Resources> {
+async function readScenarios(fetch: Fetch, findNamespace: OperatorDeps['namespace']): Promise<Resources> {
   const all = await itemsOf(await fetch(`${API}/drscenarios`));
-  if (all !== undefined || namespace === undefined) return all ?? [];
+  const namespace = all === undefined ? await findNamespace() : undefined;
+  if (namespace === undefined) return all ?? [];
   return (await itemsOf(await fetch(`${API}/namespaces/${namespace}/drscenarios`))) ?? [];
 }
 

@@ -1,13 +1,18 @@
-/** Asks the API server who the user is, and checks each RBAC permission once, when a page first needs it. */
+/** Asks the API server who the user is, and checks each RBAC permission while a page needs it. */
 import { z } from 'zod';
 import { textAt } from '../../src/api/fields.ts';
-import { type Fetch, messageOf, post } from './requests.ts';
+import { type Fetch, lacksPermission, messageOf, post } from './requests.ts';
 
 const review = z.object({ status: z.object({ allowed: z.boolean() }) });
 const PATH = '/api/kube/apis/authorization.k8s.io/v1/selfsubjectaccessreviews';
 
 export type Permission =
-  'create DRExecutions' | 'patch DRExecutions' | 'create DRScenarios' | 'patch DRScenarios';
+  `${'create' | 'patch'} ${'DRExecutions' | 'DRScenarios'}` | 'list DRScenarios' | 'patch RecoveryPoints';
+
+const withTimeout =
+  (fetch: Fetch, millis: number): Fetch =>
+  (path, init) =>
+    fetch(path, { ...init, signal: AbortSignal.timeout(millis) });
 
 /** @throws RefusedError */
 export async function isAllowed(
@@ -22,32 +27,46 @@ export async function isAllowed(
   return review.parse(await post(fetch, PATH, body)).status.allowed;
 }
 
+const CHECK_TIMEOUT = 10_000;
+const RETRY_AFTER_ERROR = 2000;
+/** An administrator may grant the permission while the page is open. */
+const RETRY_AFTER_DENIAL = 30_000;
+
+/** @throws RefusedError */
+export function hasPermission(fetch: Fetch, namespace: string, permission: Permission): Promise<boolean> {
+  const [verb = '', kinds = ''] = permission.split(' ');
+  const attributes = { group: 'antipode.dev', resource: kinds.toLowerCase(), verb, namespace };
+  return isAllowed(withTimeout(fetch, CHECK_TIMEOUT), attributes);
+}
+
 /** @returns a function that explains why an action is not allowed in a namespace, or returns undefined if it is */
 export function permissionChecker(
-  fetch: Fetch,
+  { fetch, tick }: { readonly fetch: Fetch; readonly tick: () => number },
   onChange: () => void,
 ): (namespace: string, permission: Permission) => string | undefined {
-  const denials = new Map<string, string | undefined>();
-  const checkAccess = async (namespace: string, permission: Permission): Promise<string | undefined> => {
-    const [verb = '', kinds = ''] = permission.split(' ');
-    const resourceAttributes = { group: 'antipode.dev', resource: kinds.toLowerCase(), verb, namespace };
-    try {
-      const allowed = await isAllowed(fetch, resourceAttributes);
-      return allowed ? undefined : `You do not have permission to ${permission} in namespace ${namespace}.`;
-    } catch (error) {
-      return `Your permissions could not be checked: ${messageOf(error)}.`;
-    }
-  };
+  const answers = new Map<string, { readonly denial?: string; readonly retryAt?: number }>();
+  const check = (namespace: string, permission: Permission) =>
+    hasPermission(fetch, namespace, permission).then(
+      (allowed) =>
+        allowed
+          ? {}
+          : { denial: `${lacksPermission(permission, namespace)}.`, retryAt: tick() + RETRY_AFTER_DENIAL },
+      (error: unknown) => ({
+        denial: `Your permissions could not be checked: ${messageOf(error)}. Trying again…`,
+        retryAt: tick() + RETRY_AFTER_ERROR,
+      }),
+    );
   return (namespace, permission) => {
     const key = `${namespace} ${permission}`;
-    if (!denials.has(key)) {
-      denials.set(key, 'Checking your permissions…');
-      void checkAccess(namespace, permission).then((answer) => {
-        denials.set(key, answer);
+    const { denial, retryAt } = answers.get(key) ?? { denial: 'Checking your permissions…', retryAt: 0 };
+    if (denial !== undefined && retryAt !== undefined && retryAt <= tick()) {
+      answers.set(key, { denial });
+      void check(namespace, permission).then((answer) => {
+        answers.set(key, answer);
         onChange();
       });
     }
-    return denials.get(key);
+    return denial;
   };
 }
 
@@ -61,10 +80,13 @@ const TIMEOUT = 2000;
  * Undefined if the lookup fails or times out.
  */
 export async function whoAmI(fetch: Fetch): Promise<string | undefined> {
-  const fetchWithTimeout: Fetch = (path, init) =>
-    fetch(path, { ...init, signal: AbortSignal.timeout(TIMEOUT) });
   try {
-    return textAt(await post(fetchWithTimeout, REVIEW_PATH, REVIEW), 'status', 'userInfo', 'username');
+    return textAt(
+      await post(withTimeout(fetch, TIMEOUT), REVIEW_PATH, REVIEW),
+      'status',
+      'userInfo',
+      'username',
+    );
   } catch {
     return undefined;
   }

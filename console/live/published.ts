@@ -4,9 +4,7 @@ import { z } from 'zod';
 import { textAt } from '../../src/api/fields.ts';
 import { GRAPH_KEY, graphConfigMapName } from '../../src/api/v1alpha1/graph-config-map.ts';
 import type { ReportFormat } from '../../src/api/v1alpha1/report-config-map.ts';
-import { type ReportFile, reportUnavailable } from '../../src/domain/executions/report/published-report.ts';
 import { type GraphRecord, unpack } from '../../src/domain/graph/render/record.ts';
-import type { ExecutionObject } from '../../src/domain/records/scenario/facts.ts';
 import type { NamespacedName } from '../../src/domain/records/scenario/replicator-subjects.ts';
 import { type Fetch, messageOf, RefusedError, read } from './requests.ts';
 
@@ -46,16 +44,12 @@ const download = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('unavailable'), message: z.string() }),
 ]);
 
-/** Fetches an execution's report from the console's server, which verifies its signature. */
+/** Fetches an execution's report from the console's server, which verifies its signature. @throws Error with the cause */
 export async function fetchReport(
   fetch: Fetch,
-  { namespace, name }: ExecutionObject,
-  format: ReportFormat,
-): Promise<ReportFile> {
-  try {
-    const report = download.parse(await read(fetch, `/api/reports/${namespace}/${name}`));
-    return report.kind === 'verified' ? { kind: 'file', text: report[format] } : report;
-  } catch (error) {
-    return reportUnavailable(`The report could not be downloaded: ${messageOf(error)}`);
-  }
+  { namespace, name }: NamespacedName,
+): Promise<Record<ReportFormat, string>> {
+  const report = download.parse(await read(fetch, `/api/reports/${namespace}/${name}`));
+  if (report.kind === 'unavailable') throw new Error(report.message);
+  return report;
 }

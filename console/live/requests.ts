@@ -33,7 +33,8 @@ function refusalIn(text: string): Partial<z.infer<typeof refusal>> {
   try {
     return refusal.safeParse(JSON.parse(text)).data ?? {};
   } catch {
-    return text.trim() === '' ? {} : { message: text.trim().slice(0, 500) };
+    // A proxy's error page says no more than its status.
+    return /^\s*(<|$)/.test(text) ? {} : { message: text.trim().slice(0, 500) };
   }
 }
 
@@ -60,14 +61,23 @@ export async function send(
   return answered(response);
 }
 
-export const write = async (...request: Parameters<typeof send>): Promise<unknown> =>
-  (await send(...request)).json();
-
 /** @throws RefusedError */
 export const read = async (fetch: Fetch, path: string): Promise<unknown> =>
   (await answered(await fetch(path))).json();
 
-export const post = (fetch: Fetch, path: string, object: object): Promise<unknown> =>
-  write(fetch, 'POST', path, object);
+export const post = async (fetch: Fetch, path: string, object: object): Promise<unknown> =>
+  (await send(fetch, 'POST', path, object)).json();
 
-export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
+/** How the API server words a denial by RBAC, which its Status has in no field. */
+const DENIAL =
+  /^.* is forbidden: User ".*" cannot (\w+) resource "(.+?)" in API group ".*?"(?: in the namespace "(.+?)"| at the cluster scope)/;
+
+export const lacksPermission = (action: string, namespace: string | undefined): string =>
+  `You do not have permission to ${action} in ${namespace === undefined ? 'the whole cluster' : `namespace ${namespace}`}`;
+
+export const messageOf = (error: unknown): string =>
+  (error instanceof Error ? error.message : String(error)).replace(
+    DENIAL,
+    (_, verb: string, resource: string, namespace?: string) =>
+      lacksPermission(`${verb} ${resource}`, namespace),
+  );

@@ -38,13 +38,14 @@ export function useAction() {
   return { run, isBusy, refusal };
 }
 
-/** Starts an execution and opens its page. */
+/** Starts an execution and opens its page. `notNow` says why the user cannot start one. */
 export function useStart(namespace: string) {
   const live = useLive();
-  const { run, isBusy: isStarting, refusal } = useAction();
+  const { run, isBusy, refusal } = useAction();
   const start = (execution: NewExecution): void =>
     run(async () => {
       location.hash = executionHref({ namespace, name: await live.start(namespace, execution) });
     });
-  return { start, isStarting, refusal };
+  const notNow = live.whyDisabled(namespace) ?? (isBusy ? 'Starting…' : undefined);
+  return { start, notNow, refusal };
 }

@@ -20,7 +20,8 @@ export const Button = ({ variant = '', disabledReason, children, onClick, ...res
         class={`button ${variant}`}
         aria-disabled={isDisabled}
         aria-describedby={isDisabled ? id : undefined}
-        onClick={isDisabled ? (event) => event.preventDefault() : onClick}
+        // The second click of a double-click would hit whatever the first has put in this place.
+        onClick={(event) => (isDisabled || event.detail > 1 ? event.preventDefault() : onClick?.(event))}
       >
         {children}
       </button>

@@ -9,24 +9,32 @@ interface Request {
   readonly subject: string;
   readonly execution: NewExecution;
   /** Why it cannot start, whatever the user enters. */
-  readonly blocker: string | undefined;
+  readonly blocker?: string | undefined;
 }
 
 export function useConfirmedStart({ namespace, subject, execution, blocker }: Request, defaultReason = '') {
-  const { start, isStarting, refusal } = useStart(namespace);
-  const [typed, setTyped] = useState('');
+  const { start, notNow, refusal } = useStart(namespace);
+  const typed = useTypedName(subject);
   const [reason, setReason] = useState(defaultReason);
-  const disabledReason = blocker ?? (isStarting ? 'Starting…' : missing(subject, typed, reason));
-  const confirm = (): void => {
-    if (disabledReason === undefined) start({ ...execution, reason: reason.trim() });
-  };
+  const disabledReason =
+    blocker ?? notNow ?? typed.missing ?? (reason.trim() === '' ? 'Enter a reason first.' : undefined);
+  const confirm = (): void => start({ ...execution, reason: reason.trim() });
   const inputs = (
     <div class="confirm">
       <TextInput label="Reason (recorded in the report)" value={reason} onValue={setReason} />
-      <TextInput label={`Type ${subject} to confirm`} value={typed} onValue={setTyped} />
+      {typed.input}
     </div>
   );
-  return { inputs, action: { disabledReason, confirm }, refusal };
+  return { inputs, action: { disabledReason, confirm, refusal } };
+}
+
+/** The input in which the user confirms by typing a name. `missing` is set until it has that name. */
+export function useTypedName(name: string) {
+  const [typed, setTyped] = useState('');
+  return {
+    input: <TextInput label={`Type ${name} to confirm`} value={typed} onValue={setTyped} />,
+    missing: typed.trim() === name ? undefined : `Type ${name} first.`,
+  };
 }
 
 interface TextInputProps {
@@ -47,7 +55,3 @@ export const TextInput = ({ label, value, onValue }: TextInputProps) => (
     />
   </label>
 );
-
-/** Why the confirmation is incomplete, or undefined if it is complete. */
-const missing = (name: string, typed: string, reason: string): string | undefined =>
-  typed.trim() !== name ? `Type ${name} first.` : reason.trim() === '' ? 'Enter a reason first.' : undefined;

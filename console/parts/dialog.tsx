@@ -3,7 +3,7 @@
 import type { ComponentChildren } from 'preact';
 import { useId, useLayoutEffect, useRef } from 'preact/hooks';
 import { Button } from './button.tsx';
-import { StaleNotice } from './notice.tsx';
+import { ErrorMessage, StaleNotice } from './notice.tsx';
 
 interface Props {
   readonly title: string;
@@ -14,8 +14,12 @@ interface Props {
     readonly label: string;
     readonly disabledReason: string | undefined;
     readonly confirm: () => void;
+    /** Why the last attempt has failed. */
+    readonly refusal?: string | undefined;
     /** @default 'danger' */
     readonly variant?: 'main' | 'danger';
+    /** The label of the other button. @default 'Cancel' */
+    readonly decline?: string;
   };
   readonly children: ComponentChildren;
 }
@@ -31,7 +35,7 @@ export function Dialog({ title, isWide = false, onLeave, action, children }: Pro
   }, []);
   const confirm = (event: Event): void => {
     event.preventDefault();
-    (action?.confirm ?? onLeave)();
+    if (action?.disabledReason === undefined) (action?.confirm ?? onLeave)();
   };
   return (
     <dialog ref={box} class={isWide ? 'dialog wide' : 'dialog'} aria-labelledby={id} onCancel={onLeave}>
@@ -41,13 +45,14 @@ export function Dialog({ title, isWide = false, onLeave, action, children }: Pro
         </h2>
         <StaleNotice />
         {children}
+        <ErrorMessage text={action?.refusal} />
         <footer>
           {action && (
             <Button type="submit" variant={action.variant ?? 'danger'} disabledReason={action.disabledReason}>
               {action.label}
             </Button>
           )}
-          <Button onClick={onLeave}>{action ? 'Cancel' : 'Close'}</Button>
+          <Button onClick={onLeave}>{action ? (action.decline ?? 'Cancel') : 'Close'}</Button>
         </footer>
       </form>
     </dialog>

@@ -1,5 +1,5 @@
 /** Messages from the cluster, and notices that highlight them with an icon for their severity. */
-import type { ComponentChildren } from 'preact';
+import type { ComponentChildren, ComponentProps } from 'preact';
 import { staleNotice } from '../../src/domain/executions/liveness/liveness.ts';
 import { useWorld } from '../live/use-live.ts';
 import { formatMessage } from './names.ts';
@@ -35,6 +35,16 @@ export const Paragraphs = ({ texts }: { texts: readonly string[] }) => (
       <Paragraph key={text} text={text} />
     ))}
   </>
+);
+
+export const Messages = ({ texts, ...list }: { texts: readonly string[] } & ComponentProps<'ul'>) => (
+  <ul {...list}>
+    {texts.map((text) => (
+      <li key={text}>
+        <Message text={text} />
+      </li>
+    ))}
+  </ul>
 );
 
 /** Opens every page and dialog while an operator is not running. */

@@ -48,14 +48,14 @@ export function CollapsibleSection(props: CollapsibleProps) {
   );
 }
 
-/** The page for an object that does not exist: it was deleted, or has not been created yet. */
+/** The page for an object that is not among those that were listed. */
 export const Missing = ({ what, namespace, name }: { what: string; namespace: string; name: string }) => (
   <header class="page-head">
     <Title>
       {what} {name} not found
     </Title>
     <p>
-      It does not exist in namespace <bdi>{namespace}</bdi>, or has not been created yet.{' '}
+      It does not exist in namespace <bdi>{namespace}</bdi>, or you may not read it.{' '}
       <a href="#/">See all scenarios</a>
     </p>
   </header>

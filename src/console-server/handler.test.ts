@@ -76,11 +76,11 @@ describe('the console', () => {
   });
 
   it('reports the cluster that it is connected to', async () => {
-    const { ask, host } = await start();
+    const { ask } = await start();
 
     const { text, headers } = await ask('/api/session');
 
-    expect(JSON.parse(text)).toEqual({ cluster: host, context: 'main', namespace: 'dr', version: '1.2.3' });
+    expect(JSON.parse(text)).toEqual({ context: 'main', namespace: 'dr' });
     expect(headers.date).toBeUndefined();
   });
 

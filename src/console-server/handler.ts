@@ -10,18 +10,14 @@ import { sendReport } from './report.ts';
 import { sendJson, sendPage, sendRefusal, setCommonHeaders } from './responses.ts';
 import { isApiRequest, routeOf } from './routes.ts';
 
-/** The user and cluster information that `/api/session` returns. */
+/** The user and context that `/api/session` returns. */
 export interface SessionFacts {
-  /** Address of the API server. */
-  readonly cluster?: string;
   /** The context of the user's kubeconfig. */
   readonly context?: string;
   /** The default namespace. */
   readonly namespace: string;
   /** Absent in a local console, and while the user is not known. */
   readonly user?: { readonly name: string; readonly canLogOut: boolean };
-  /** The version of Antipode. */
-  readonly version: string;
 }
 
 export interface ConsoleParts {

@@ -21,6 +21,7 @@ describe('the allowlist', () => {
     ['POST', `${OURS}/namespaces/dr/drexecutions`],
     ['POST', '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews'],
     ['PATCH', `${OURS}/namespaces/dr/drscenarios/shop`],
+    ['PATCH', `${OURS}/namespaces/dr/recoverypoints/one`],
     ['DELETE', `${OURS}/namespaces/dr/drscenarios/antipode-draft-x7k2p`],
   ])('allows %s %s', (method, path) => {
     const contentType =
@@ -68,7 +69,7 @@ describe('the allowlist', () => {
     ['DELETE', `${OURS}/namespaces/dr/drscenarios`],
     ['DELETE', `${OURS}/namespaces/dr/drexecutions/antipode-draft-x`],
     ['PUT', `${OURS}/namespaces/dr/drscenarios/shop`],
-    ['PATCH', `${OURS}/namespaces/dr/recoverypoints/one`],
+    ['PATCH', `${OURS}/namespaces/dr/recoverypoints/one/status`],
     ['POST', `${OURS}/namespaces/dr/recoverypoints`],
     ['POST', `${OURS}/drscenarios`],
     ['TICKLE', `${OURS}/drscenarios`],

@@ -46,6 +46,8 @@ const ALLOWED: readonly Allowed[] = [
   allow('POST', `${ANTIPODE}/namespaces/*/drexecutions`),
   allow('PATCH', `${ANTIPODE}/namespaces/*/drscenarios/*`),
   allow('PATCH', `${ANTIPODE}/namespaces/*/drexecutions/*`),
+  // Confirms a mass deletion.
+  allow('PATCH', `${ANTIPODE}/namespaces/*/recoverypoints/*`),
   // The wizard creates drafts to preview a source region, and deletes them afterwards.
   allow('DELETE', `${ANTIPODE}/namespaces/*/drscenarios/${DRAFT_PREFIX}*`),
   allow('POST', '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews'),

@@ -9,7 +9,6 @@ import { unobservedClient } from '../system/kube/observers.ts';
 import { getLocal } from '../system/probes/system-network.ts';
 import { describeError } from '../system/runtime/log.ts';
 import { parseListen } from '../system/server/listen.ts';
-import { ANTIPODE_VERSION } from '../system/version.ts';
 import { createClusterHandler } from './cluster/handler.ts';
 import { pagesIn } from './pages.ts';
 import { serveConsole } from './serve.ts';
@@ -54,16 +53,9 @@ async function main(): Promise<string | undefined> {
     openPool: createConnectionPool,
     observer: unobservedClient,
   });
-  // This path resolves to the same directory from the bundle and from the sources.
   // This file runs only as the bundle dist/console-server.js.
   const readPage = pagesIn(new URL('./console/', import.meta.url));
-  const handler = createClusterHandler({
-    clock: systemClock,
-    getLocal,
-    transport,
-    readPage,
-    version: ANTIPODE_VERSION,
-  });
+  const handler = createClusterHandler({ clock: systemClock, getLocal, transport, readPage });
   const running = await serveConsole(listen, () => handler);
   process.stdout.write(`the console is listening on port ${running.port}\n`);
   for (const signal of ['SIGTERM', 'SIGINT'] as const)

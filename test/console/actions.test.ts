@@ -52,6 +52,19 @@ it('controls a running execution, and cancels it only after a confirmation', asy
   await page.getByText('The execution was cancelled and').waitFor();
 });
 
+it('only asks after a double-click on Cancel, and pauses only once', async () => {
+  cluster.put('drexecutions', runningFailover);
+  const page = await open(`#/execution/dr/${runningFailover.metadata.name}`);
+  await page.getByRole('button', { name: 'Pause' }).dblclick();
+  await page.getByRole('button', { name: 'Resume' }).waitFor();
+  await page.getByRole('button', { name: 'Cancel…' }).dblclick();
+  await page.getByRole('heading', { name: 'Cancel billing-auto-1?' }).waitFor();
+  expect(await problemsOnAllScreens(page, 'cancel')).toEqual([]);
+  await page.getByRole('button', { name: 'Let it continue' }).click();
+
+  expect(cluster.changed.map(({ patch }) => patch)).toEqual([{ spec: { control: { paused: true } } }]);
+});
+
 it('keeps a button focusable when the user lacks permission, and explains why', async () => {
   cluster.behavior.isAllowed = false;
   const page = await open('#/scenario/dr/shop');

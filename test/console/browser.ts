@@ -14,6 +14,9 @@ export const SIZES = [
 ] as const;
 export const THEMES = ['light', 'dark'] as const;
 
+/** A name for the loopback address, for tests of a console that is not on localhost. */
+export const INGRESS_HOST = 'dr.example.test';
+
 /** Chromium flags that prevent any connection except to the console: no updates and no name resolution. */
 const OFFLINE_FLAGS = [
   '--no-first-run',
@@ -21,7 +24,8 @@ const OFFLINE_FLAGS = [
   '--disable-component-update',
   '--disable-sync',
   '--disable-quic',
-  '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1',
+  '--no-proxy-server',
+  `--host-resolver-rules=MAP ${INGRESS_HOST} 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1`,
 ];
 
 /** Uses a temporary profile, which is removed when the browser closes. */
@@ -37,8 +41,16 @@ export interface Look {
   readonly theme: (typeof THEMES)[number];
 }
 
-/** `browserErrors` collects the page errors and console errors of the browser. */
-export async function openPage(browser: Browser, url: string, { width, height, theme }: Look) {
+/**
+ * `browserErrors` collects the page errors and console errors of the browser.
+ * @param prepare runs before the page loads
+ */
+export async function openPage(
+  browser: Browser,
+  url: string,
+  { width, height, theme }: Look,
+  prepare?: (page: Page) => Promise<unknown>,
+) {
   const context = await browser.newContext({
     viewport: { width, height },
     colorScheme: theme,
@@ -51,6 +63,7 @@ export async function openPage(browser: Browser, url: string, { width, height, t
   page.on('console', (message) => {
     if (message.type() === 'error') browserErrors.push(message.text());
   });
+  await prepare?.(page);
   await page.goto(url);
   await page.waitForSelector('h1:not(:text("Reading the cluster"))');
   return { page, browserErrors };

@@ -43,6 +43,18 @@ it.each([
   expect(cluster.created).toMatchObject([{ object: { spec: { kind, from: 'eu-north' } } }]);
 });
 
+it.each(['Fail back…', 'Fail over…'])(
+  '%s names the unreplicated changes that it replaces',
+  async (button) => {
+    const page = await open('#/scenario/dr/shop');
+    await page.getByText(button).click();
+
+    expect(await page.getByRole('dialog').innerText()).toMatch(
+      /unreplicated changes to 1 object.*<img src=x.*shop\/db/s,
+    );
+  },
+);
+
 it('explains why a switchover is not possible', async () => {
   cluster.put(
     'drscenarios',

@@ -9,7 +9,6 @@ import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { type Fields, isFields } from '../../src/api/fields.ts';
 import type { KubeObject } from '../../src/api/object.ts';
-import { API_VERSION } from '../../src/api/v1alpha1/common.ts';
 import { operatorLease } from './sample-object.ts';
 
 export interface ServedCluster {
@@ -27,7 +26,6 @@ export interface ServedCluster {
 const POLICY =
   "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src 'self' data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'";
 const TYPES: Readonly<Record<string, string>> = { html: 'text/html', js: 'text/javascript', css: 'text/css' };
-const API = `/api/kube/apis/${API_VERSION}/`;
 const NAMED = /\/namespaces\/([^/]+)\/(configmaps|leases)\/([^/]+)$/;
 
 export async function serveCluster(
@@ -110,14 +108,14 @@ async function read(
 ): Promise<void> {
   if (isOffline) return respond(response, 502, { message: 'the API server does not answer' });
   if (url.pathname === '/api/session')
-    return respond(response, 200, { cluster: 'eu-central', context: 'dr-admin@eu-central', namespace: 'dr' });
+    return respond(response, 200, { context: 'dr-admin@eu-central', namespace: 'dr' });
   const [, namespace = '', resource = '', name] = NAMED.exec(url.pathname) ?? [];
   if (name !== undefined) {
     const found =
       store.get(resource, namespace, name) ?? (resource === 'leases' ? operatorLease(0) : undefined);
     return respond(response, found ? 200 : 404, found ?? { message: `${resource} "${name}" not found` });
   }
-  const plural = url.pathname.slice(API.length);
+  const plural = url.pathname.split('/').at(-1) ?? '';
   if (!url.searchParams.has('watch')) return respond(response, 200, store.list(plural));
   response.writeHead(200, { 'content-type': 'application/json' });
   response.flushHeaders();

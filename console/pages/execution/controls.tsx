@@ -6,27 +6,27 @@ import { isWaived, maySkip } from '../../../src/domain/records/journal/control.t
 import { awaitsCutover, takesDnsApproval } from '../../../src/domain/records/journal/plan-kind.ts';
 import { describeCancellation, tooLateToCancel } from '../../../src/domain/records/journal/rollback.ts';
 import type { ConsoleExecution } from '../../live/executions.ts';
-import { messageOf } from '../../live/requests.ts';
-import { useLive, useWorld } from '../../live/use-live.ts';
+import { useAction, useLive, useWorld } from '../../live/use-live.ts';
 import { Button } from '../../parts/button.tsx';
+import { TextInput } from '../../parts/confirmation.tsx';
+import { Dialog } from '../../parts/dialog.tsx';
 import { ErrorMessage } from '../../parts/notice.tsx';
 import { placeOf, stepName } from './timeline.ts';
 
 export function Controls({ execution }: { execution: ConsoleExecution }) {
-  const { whyDisabled, steer } = useLive();
+  const { whyDisabled, patch } = useLive();
   const { executions } = useWorld();
-  const [refusal, setRefusal] = useState<string>();
+  const { run, isBusy, refusal } = useAction();
   const [isConfirmingCancel, setConfirmingCancel] = useState(false);
   const { namespace, name, spec, status } = execution;
   const { control = {} } = spec;
   const steps = status.steps ?? [];
   const disabledReason = whyDisabled(namespace, 'patch DRExecutions');
   const sendControl = (changes: Control): void => {
-    setRefusal(undefined);
     setConfirmingCancel(false);
-    steer(namespace, name, changes).catch((error: unknown) => setRefusal(messageOf(error)));
+    run(() => patch('drexecutions', execution, { spec: { control: changes } }));
   };
-  const button = (label: string, changes: Control, variant: 'main' | 'danger' | '' = '') => (
+  const button = (label: string, changes: Control, variant: 'main' | '' = '') => (
     <Button variant={variant} disabledReason={disabledReason} onClick={() => sendControl(changes)}>
       {label}
     </Button>
@@ -36,6 +36,7 @@ export function Controls({ execution }: { execution: ConsoleExecution }) {
     spec.group === undefined ||
     executions.some((one) => one.spec.partOf?.name === name && awaitsCutover(one.status, one.spec.control));
   const late = tooLateToCancel(status);
+  const whyNotCancel = disabledReason ?? (late && `Too late: ${late}.`);
   // A planned move that continues despite the cancellation may still need a step skipped.
   if (control.cancelled === true && late === undefined)
     return <p class="quiet">The execution was cancelled and {describeCancellation(status)}.</p>;
@@ -51,18 +52,26 @@ export function Controls({ execution }: { execution: ConsoleExecution }) {
           button('Switch DNS', { moveNames: true }, isDnsAwaited ? 'main' : '')}
         {steps.some(({ phase }) => phase === 'Failed') &&
           button('Retry failed steps', { retry: (control.retry ?? 0) + 1 })}
-        {isConfirmingCancel && late === undefined ? (
-          button('Confirm cancellation', { cancelled: true }, 'danger')
-        ) : (
-          <Button
-            variant="careful"
-            disabledReason={disabledReason ?? (late && `Too late: ${late}.`)}
-            onClick={() => setConfirmingCancel(true)}
-          >
-            Cancel…
-          </Button>
-        )}
+        <Button variant="careful" disabledReason={whyNotCancel} onClick={() => setConfirmingCancel(true)}>
+          Cancel…
+        </Button>
       </div>
+      {isConfirmingCancel && (
+        <Dialog
+          title={`Cancel ${name}?`}
+          onLeave={() => setConfirmingCancel(false)}
+          action={{
+            label: 'Confirm cancellation',
+            decline: 'Let it continue',
+            disabledReason: whyNotCancel ?? (isBusy ? 'Sending the previous request…' : undefined),
+            confirm: () => sendControl({ cancelled: true }),
+          }}
+        >
+          <p>
+            The {spec.kind} then {describeCancellation(status)}. A cancelled execution cannot be resumed.
+          </p>
+        </Dialog>
+      )}
       {skippable.length > 0 && disabledReason === undefined && (
         <SkipStep
           steps={skippable}
@@ -109,14 +118,7 @@ function SkipStep({ steps, onSkip }: Props) {
             ))}
           </select>
         </label>
-        <label>
-          <span>Reason (recorded in the report)</span>
-          <input
-            value={comment}
-            maxLength={1024}
-            onInput={(event) => setComment(event.currentTarget.value)}
-          />
-        </label>
+        <TextInput label="Reason (recorded in the report)" value={comment} onValue={setComment} />
         <Button type="submit" disabledReason={disabledReason} onClick={submit}>
           Skip step
         </Button>

@@ -10,7 +10,7 @@ import { Message, Notice, Paragraph } from '../../parts/notice.tsx';
 import { Missing, Section, Title } from '../../parts/section.tsx';
 import { exact } from '../../parts/timestamp.ts';
 import { regionHref, scenarioHref } from '../../route.ts';
-import { UndoButton } from '../point/replace-dialog.tsx';
+import { UndoButton } from '../point/restore-dialog.tsx';
 import { groupRows } from '../region/recovery-rows.ts';
 import { RecoveryTimeline } from '../region/recovery-timeline.tsx';
 import { Controls } from './controls.tsx';

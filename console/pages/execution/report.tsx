@@ -1,15 +1,14 @@
 /** The report of a finished execution: results against the objectives, warnings and the state of each PVC. */
 
-import { useState } from 'preact/hooks';
 import type { ReplicatorResult } from '../../../src/api/v1alpha1/dr-scenario-replicators.ts';
 import type { PvcState } from '../../../src/api/v1alpha1/dr-scenario-volumes.ts';
 import type { ReportFormat } from '../../../src/api/v1alpha1/report-config-map.ts';
 import { millis } from '../../../src/domain/base/time.ts';
 import { locateReport } from '../../../src/domain/executions/report/published-report.ts';
 import { isLossGrowing } from '../../../src/domain/objects/point-format/stored-text.ts';
-import type { ExecutionObject } from '../../../src/domain/records/scenario/facts.ts';
 import type { ConsoleExecution } from '../../live/executions.ts';
-import { useLive } from '../../live/use-live.ts';
+import { fetchReport } from '../../live/published.ts';
+import { useAction, useLive } from '../../live/use-live.ts';
 import { Button } from '../../parts/button.tsx';
 import { Fact, Facts } from '../../parts/figures.tsx';
 import { partsOf } from '../../parts/names.ts';
@@ -121,28 +120,24 @@ const RestoredPvcs = ({ claims }: { claims: readonly PvcState[] }) =>
   );
 
 /** The buttons that download an execution's signed report, or the reason why it cannot be downloaded. */
-function DownloadReport({ execution }: { execution: ExecutionObject }) {
-  const { reportOf } = useLive();
-  const [error, setError] = useState<string>();
+function DownloadReport({ execution }: { execution: ConsoleExecution }) {
+  const { fetch } = useLive();
+  const { run, refusal } = useAction();
   const location = locateReport(execution.status.evidence);
   if (location.kind === 'unavailable') return <Paragraph class="quiet" text={location.message} />;
-  const download = async (format: ReportFormat): Promise<void> => {
-    setError(undefined);
-    const file = await reportOf(execution, format);
-    if (file.kind === 'file') saveFile(`${execution.name}.${format}`, file.text);
-    else setError(file.message);
-  };
+  const download = (format: ReportFormat): void =>
+    run(async () => saveFile(`${execution.name}.${format}`, (await fetchReport(fetch, execution))[format]));
   return (
     <div>
       <div class="buttons">
-        <Button onClick={() => void download('json')}>Download signed report (JSON)</Button>
-        <Button onClick={() => void download('html')}>Download report (HTML)</Button>
+        <Button onClick={() => download('json')}>Download signed report (JSON)</Button>
+        <Button onClick={() => download('html')}>Download report (HTML)</Button>
         <span class="why">
           Each download is verified. To verify a saved file, run{' '}
           <code>kubectl dr report verify {execution.name}.json --key public.pem</code>
         </span>
       </div>
-      <ErrorMessage text={error} />
+      <ErrorMessage text={refusal} />
     </div>
   );
 }

@@ -3,6 +3,7 @@ import { useState } from 'preact/hooks';
 import type { PointStatus } from '../../../src/api/v1alpha1/dr-scenario-points.ts';
 import { findCondition } from '../../../src/domain/base/conditions.ts';
 import { fromRfc3339, instant, millis, parseDuration } from '../../../src/domain/base/time.ts';
+import { failoverPointUpTo, keptPoints } from '../../../src/domain/data/points/last-good-data.ts';
 import { newestFirst } from '../../../src/domain/data/points/point-order.ts';
 import { copiesIn } from '../../../src/domain/executions/protection/copies.ts';
 import { describeLoss } from '../../../src/domain/executions/protection/loss.ts';
@@ -16,11 +17,7 @@ import {
 import { dependencyWarnings } from '../../../src/domain/records/scenario/order.ts';
 import { lossEnds, lossWith } from '../../../src/domain/views/overview/figures.ts';
 import { isDown } from '../../../src/domain/views/overview/outage.ts';
-import {
-  describePrediction,
-  type Prediction,
-  predict,
-} from '../../../src/domain/views/overview/prediction.ts';
+import { describePrediction, predict } from '../../../src/domain/views/overview/prediction.ts';
 import {
   expectedRefusal,
   type FailoverPreview,
@@ -28,13 +25,12 @@ import {
   failoverWarnings,
   previewFailover,
 } from '../../../src/domain/views/overview/previews.ts';
-import { useLive } from '../../live/use-live.ts';
 import type { World } from '../../live/world.ts';
 import { TextInput, useConfirmedStart } from '../../parts/confirmation.tsx';
 import { Dialog } from '../../parts/dialog.tsx';
 import { Checkbox, toggled } from '../../parts/field.tsx';
 import { formatMessage } from '../../parts/names.ts';
-import { ErrorMessage, Message, Notice, Paragraph } from '../../parts/notice.tsx';
+import { Message, Notice, Paragraph, Paragraphs } from '../../parts/notice.tsx';
 import { OUTCOME_MARKS, State } from '../../parts/state.tsx';
 import { clock, exact, span } from '../../parts/timestamp.ts';
 import { scenarioHref } from '../../route.ts';
@@ -53,7 +49,6 @@ export function Failover({ scenario, world }: Props) {
   const [{ from, to }] = useState(() => directionOf(scenario));
   const [point, setPoint] = useState(LATEST);
   const facts = gatherScenarioFacts(scenario, world);
-  const { whyDisabled } = useLive();
   const [accepted, setAccepted] = useState<string[]>([]);
   const request = { kind: 'Failover', from, recoveryPoint: point } as const;
   const { empty = [] } = expectedRefusal(facts, request) ?? {};
@@ -65,8 +60,9 @@ export function Failover({ scenario, world }: Props) {
       : [...new Set(named.split(/[\s,]+/).filter((volume) => volume !== ''))];
   const execution = { ...request, scenario: name, ...(acceptEmpty.length > 0 && { acceptEmpty }) };
   const expected = expectedRefusal(facts, execution);
-  const blocker = (expected && formatMessage(expected.message)) ?? whyDisabled(namespace);
-  const { inputs, action, refusal } = useConfirmedStart(
+  const mustChoose = expected?.rule === 'MuchVanished';
+  const blocker = mustChoose ? 'Choose a recovery point first.' : expected && formatMessage(expected.message);
+  const { inputs, action } = useConfirmedStart(
     { namespace, subject: name, execution, blocker },
     defaultReason(facts),
   );
@@ -77,10 +73,8 @@ export function Failover({ scenario, world }: Props) {
       onLeave={leave}
       action={{ ...action, label: `Fail over ${name}` }}
     >
-      <FailoverCost facts={facts} point={point} onPoint={setPoint} />
-      {dependencyWarnings(facts.scenario).map((text) => (
-        <p key={text}>{formatMessage(text)}</p>
-      ))}
+      <FailoverCost facts={facts} point={point} onPoint={setPoint} mustChoose={mustChoose} />
+      <Paragraphs texts={dependencyWarnings(scenario)} />
       {empty.map((volume) => (
         <Checkbox
           key={volume}
@@ -103,7 +97,6 @@ export function Failover({ scenario, world }: Props) {
         </div>
       )}
       {inputs}
-      <ErrorMessage text={refusal} />
     </Dialog>
   );
 }
@@ -118,20 +111,32 @@ interface CostProps {
   /** The name of a recovery point, or `latest`. */
   readonly point: string;
   readonly onPoint: (name: string) => void;
+  /** The latest point has an unconfirmed mass deletion. */
+  readonly mustChoose: boolean;
 }
 
 /**
  * The consequences of a failover: data loss, PVCs restored empty, and the risk that the source keeps serving.
  */
-function FailoverCost({ facts, point, onPoint }: CostProps) {
+function FailoverCost({ facts, point, onPoint, mustChoose }: CostProps) {
   const { status } = facts.scenario;
   const preview = previewFailover(facts, point);
   const warnings = failoverWarnings(facts, preview);
   const prediction = predict(facts, { kind: 'Failover', recoveryPoint: point });
+  const lastGood = keptPoints(status).map((kept) =>
+    failoverPointUpTo(kept, status.recoveryPoints ?? [], status, preview.to),
+  );
   const denied = findCondition(status.conditions ?? [], 'AutomaticFailover');
   return (
     <>
-      <Loss preview={preview} facts={facts} />
+      {mustChoose ? (
+        <Paragraph
+          class="loss"
+          text={`${status.vanished?.message}. Choose the last good point, or a newer one to accept that loss`}
+        />
+      ) : (
+        <Loss preview={preview} facts={facts} />
+      )}
       <Source preview={preview} facts={facts} />
       {denied?.reason === 'FailoverDenied' && (
         <Notice mark="warn">
@@ -147,12 +152,16 @@ function FailoverCost({ facts, point, onPoint }: CostProps) {
           <option value="latest">Latest verified</option>
           {newestFirst(status.recoveryPoints ?? []).map((candidate) => (
             <option key={candidate.name} value={candidate.name}>
-              {describePoint(candidate, facts)}
+              {describePoint(candidate, facts, lastGood.includes(candidate.name))}
             </option>
           ))}
         </select>
       </label>
-      {preview.point !== undefined && <PredictionState {...prediction} />}
+      {preview.point !== undefined && (
+        <State mark={OUTCOME_MARKS[prediction.outcome]}>
+          <Message text={describePrediction(prediction)} />
+        </State>
+      )}
       {[...warnings, ...failoverNotes(facts)]
         .filter((text) => text !== prediction.basis)
         .map((warning) => (
@@ -168,11 +177,13 @@ function FailoverCost({ facts, point, onPoint }: CostProps) {
   );
 }
 
-function describePoint(point: PointStatus, facts: ScenarioFacts): string {
+/** Ends with the name, by which messages refer to a point. */
+function describePoint(point: PointStatus, facts: ScenarioFacts, isLastGood: boolean): string {
   const loss = lossWith(copiesIn(point, facts.scenario), facts);
   const at = exact(fromRfc3339(point.capturedAt) ?? facts.now, facts.now);
   const verification = point.provenAt ? ', tested' : point.verifiedAt ? '' : ', not verified';
-  return `${at}: loses ${describeLoss(loss, span)}${verification}`;
+  const state = point.damage === undefined ? verification : ', damaged';
+  return `${at}${isLastGood ? ', last good point' : ''}: loses ${describeLoss(loss, span)}${state} (${point.name})`;
 }
 
 interface PartProps {
@@ -259,12 +270,3 @@ function ExpectedRecoveryTime({ scenario }: { scenario: ScenarioObject }) {
     </p>
   );
 }
-
-/** Whether an application is predicted to return, and why. Only a tested one is green. */
-const PredictionState = (prediction: Prediction) => (
-  <p>
-    <State mark={OUTCOME_MARKS[prediction.outcome]}>
-      <Message text={describePrediction(prediction)} />
-    </State>
-  </p>
-);

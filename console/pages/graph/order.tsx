@@ -4,7 +4,7 @@ import { newestFirst } from '../../../src/domain/data/points/point-order.ts';
 import { omissionText } from '../../../src/domain/graph/render/record.ts';
 import { directionOf, type ScenarioObject } from '../../../src/domain/records/scenario/facts.ts';
 import { executionsOf } from '../../live/executions.ts';
-import type { GraphAnswer } from '../../live/published.ts';
+import { type GraphAnswer, graphOf } from '../../live/published.ts';
 import { useLive } from '../../live/use-live.ts';
 import type { World } from '../../live/world.ts';
 import { count } from '../../parts/names.ts';
@@ -34,7 +34,7 @@ export function Order({ scenario, world }: Props) {
 
 /** A separate component, so that the graph is fetched only once the section is expanded. */
 function OrderContent({ scenario, world }: Props) {
-  const answer = useGraph(scenario, world.connectionError !== undefined);
+  const answer = useGraph(scenario);
   const { graph } = scenario.status;
   const record = answer?.kind === 'graph' ? answer.record : undefined;
   const { to } = directionOf(scenario);
@@ -72,12 +72,17 @@ function OrderContent({ scenario, world }: Props) {
 
 /** The operator writes the status first, and the graph right after it. */
 const PUBLISH_DELAY = 3000;
+const RETRY_DELAY = 10_000;
 
 /**
  * Loads the published graph of a scenario. It can be large, so it is fetched again only if it may have changed.
  * @returns undefined until the first response
  */
-function useGraph({ namespace, name, status }: ScenarioObject, isOffline: boolean): GraphAnswer | undefined {
+export function useGraph({
+  namespace,
+  name,
+  status,
+}: Pick<ScenarioObject, 'namespace' | 'name' | 'status'>): GraphAnswer | undefined {
   const live = useLive();
   const [answer, setAnswer] = useState<GraphAnswer>();
   const isFirst = useRef(true);
@@ -86,18 +91,20 @@ function useGraph({ namespace, name, status }: ScenarioObject, isOffline: boolea
   useEffect(() => {
     const pause = isFirst.current ? 0 : PUBLISH_DELAY;
     isFirst.current = false;
-    if (version === undefined || isOffline) return;
+    if (version === undefined) return;
     let isCancelled = false;
     const read = async (): Promise<void> => {
-      const latest = await live.graphOf({ namespace, name });
-      if (!isCancelled) setAnswer((last) => (shouldReplace(latest, last) ? latest : last));
+      const latest = await graphOf(live.fetch, { namespace, name });
+      if (isCancelled) return;
+      setAnswer((last) => (shouldReplace(latest, last) ? latest : last));
+      if (latest.kind === 'none') timer = setTimeout(() => void read(), RETRY_DELAY);
     };
-    const timer = setTimeout(() => void read(), pause);
+    let timer = setTimeout(() => void read(), pause);
     return () => {
       isCancelled = true;
       clearTimeout(timer);
     };
-  }, [live, namespace, name, version, isOffline]);
+  }, [live, namespace, name, version]);
   return answer;
 }
 

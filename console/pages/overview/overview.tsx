@@ -54,7 +54,10 @@ function Summary({ lines, facts }: { lines: readonly AssessedScenario[]; facts: 
   );
   return (
     <header class="page-head">
-      <Title>{titleOf(lines.length, recoverable, act ?? 0, broken ?? 0, moved ?? 0)}</Title>
+      <Title>
+        {titleOf(lines.length, recoverable, act ?? 0, broken ?? 0, moved ?? 0)}
+        {facts.onlyNamespace !== undefined && ` in namespace ${facts.onlyNamespace}`}
+      </Title>
       {lines.length > 0 && (
         <p>
           {recoverable} of {lines.length} could be recovered now with all data, within the RPO and RTO.

@@ -38,7 +38,7 @@ const MARKS: Readonly<Record<Verdict, Mark>> = {
 
 export const Regions = ({ world }: { world: World }) => (
   <Section id="regions" title={world.liveness?.state === 'Stale' ? 'Regions, as last reported' : 'Regions'}>
-    {world.regions.length === 0 && <p class="empty">No RegionHealth exists yet.</p>}
+    {world.regions.length === 0 && <p class="empty">No RegionHealth was found.</p>}
     <div class="places">
       {world.regions.map((region) => (
         <Region key={region.name} region={region} world={world} />

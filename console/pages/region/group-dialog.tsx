@@ -8,11 +8,11 @@ import {
   type PolicyObject,
   planRegion,
 } from '../../../src/domain/views/region/plan.ts';
-import { useLive, useWorld } from '../../live/use-live.ts';
+import { useWorld } from '../../live/use-live.ts';
 import { Button } from '../../parts/button.tsx';
 import { TextInput, useConfirmedStart } from '../../parts/confirmation.tsx';
 import { Dialog } from '../../parts/dialog.tsx';
-import { Problem, toggled } from '../../parts/field.tsx';
+import { toggled } from '../../parts/field.tsx';
 import { count, formatMessage } from '../../parts/names.ts';
 import { LeftOut, PlanTable } from './plan-table.tsx';
 
@@ -26,7 +26,6 @@ interface Props {
 export function GroupDialog({ request, verb, policies, onLeave }: Props) {
   const { kind } = request;
   const { region } = request.group;
-  const { whyDisabled } = useLive();
   // Fixed when the dialog opens, so that the user confirms what they have read.
   const [world] = useState(useWorld());
   const [{ scenarios: all, leftOut }] = useState(() =>
@@ -43,11 +42,11 @@ export function GroupDialog({ request, verb, policies, onLeave }: Props) {
   }, [except]);
   const chosen = new Map(plan.scenarios.map((one) => [one.key, one]));
   const { namespace, group } = confirmedGroup(request.group, plan, operatorNamespace);
-  const { inputs, action, refusal } = useConfirmedStart({
+  const { inputs, action } = useConfirmedStart({
     namespace,
     subject: region,
     execution: { scenario: ALL_SCENARIOS, kind, group },
-    blocker: chosen.size === 0 ? 'Select at least one scenario.' : whyDisabled(namespace),
+    blocker: chosen.size === 0 ? 'Select at least one scenario.' : undefined,
   });
   const onToggle = (key: string): void => setExcept(toggled(except, key));
   const label = `${verb} ${count(chosen.size, 'scenario')}`;
@@ -64,7 +63,6 @@ export function GroupDialog({ request, verb, policies, onLeave }: Props) {
           onValue={setOperatorNamespace}
         />
       )}
-      <Problem id="group" text={refusal} />
       <div class="buttons">
         <Button
           variant="plain"

@@ -1,6 +1,7 @@
 /** The console's equivalent of `kubectl dr open`: makes one region the active one, and fences the other. */
 
 import { useState } from 'preact/hooks';
+import { RUNS_IN_ANNOTATION } from '../../../src/api/v1alpha1/placement.ts';
 import type { ScenarioObject } from '../../../src/domain/records/scenario/facts.ts';
 import {
   type ActivationPreview,
@@ -12,10 +13,10 @@ import { executionsOf } from '../../live/executions.ts';
 import { useAction, useLive } from '../../live/use-live.ts';
 import type { World } from '../../live/world.ts';
 import { Button } from '../../parts/button.tsx';
-import { TextInput } from '../../parts/confirmation.tsx';
+import { useTypedName } from '../../parts/confirmation.tsx';
 import { Dialog } from '../../parts/dialog.tsx';
 import { formatMessage } from '../../parts/names.ts';
-import { ErrorMessage, Message } from '../../parts/notice.tsx';
+import { Messages } from '../../parts/notice.tsx';
 
 export function ActivateButton({ scenario, world }: { scenario: ScenarioObject; world: World }) {
   const { whyDisabled } = useLive();
@@ -65,12 +66,12 @@ interface DialogProps {
 }
 
 function ActivateDialog({ scenario, preview, blockerFor, onClose, onRequested }: DialogProps) {
-  const { scenarios } = useLive();
-  const { namespace, name } = scenario;
+  const { patch } = useLive();
+  const { name } = scenario;
   // Fixed when the dialog opens: the confirmation must not apply after another move.
   const [epoch] = useState(preview.epoch);
   const [region, setRegion] = useState('');
-  const [typed, setTyped] = useState('');
+  const typed = useTypedName(name);
   const { run, refusal } = useAction();
   const disabledReason =
     blockerFor(region) ??
@@ -78,15 +79,20 @@ function ActivateDialog({ scenario, preview, blockerFor, onClose, onRequested }:
       ? undefined
       : `${name} has moved since you opened this dialog. Cancel and review its state.`) ??
     (region === '' ? 'Choose a region first.' : undefined) ??
-    (typed.trim() === name ? undefined : `Type ${name} first.`);
+    typed.missing;
   const confirm = (): void =>
     run(async () => {
-      if (disabledReason !== undefined) return;
-      await scenarios.activate(namespace, name, region, epoch);
+      const annotations = { [RUNS_IN_ANNOTATION]: `${region}@${epoch}` };
+      await patch('drscenarios', scenario, { metadata: { annotations } });
       onRequested(region);
       onClose();
     });
-  const action = { label: region === '' ? 'Activate' : `Activate ${region}`, disabledReason, confirm };
+  const action = {
+    label: region === '' ? 'Activate' : `Activate ${region}`,
+    disabledReason,
+    confirm,
+    refusal,
+  };
   return (
     <Dialog title={`Set the active region of ${name}`} onLeave={onClose} action={action}>
       <p>
@@ -102,18 +108,12 @@ function ActivateDialog({ scenario, preview, blockerFor, onClose, onRequested }:
           ))}
         </select>
       </label>
-      <ul aria-live="polite" aria-label="Consequences">
-        {region !== '' &&
-          activationConsequences(scenario, preview, region).map((text) => (
-            <li key={text}>
-              <Message text={text} />
-            </li>
-          ))}
-      </ul>
-      <div class="confirm">
-        <TextInput label={`Type ${name} to confirm`} value={typed} onValue={setTyped} />
-      </div>
-      <ErrorMessage text={refusal} />
+      <Messages
+        aria-live="polite"
+        aria-label="Consequences"
+        texts={region === '' ? [] : activationConsequences(scenario, preview, region)}
+      />
+      <div class="confirm">{typed.input}</div>
     </Dialog>
   );
 }

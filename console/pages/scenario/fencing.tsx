@@ -6,7 +6,7 @@ import { fromRfc3339, type Instant, millis } from '../../../src/domain/base/time
 import { type ScenarioObject, specOf } from '../../../src/domain/records/scenario/facts.ts';
 import { Fact, Facts } from '../../parts/figures.tsx';
 import { count } from '../../parts/names.ts';
-import { Paragraph } from '../../parts/notice.tsx';
+import { Messages, Paragraph } from '../../parts/notice.tsx';
 import { CollapsibleSection } from '../../parts/section.tsx';
 import { exact, span } from '../../parts/timestamp.ts';
 
@@ -55,15 +55,7 @@ function Divergence({ divergence, now }: { divergence: DivergenceStatus; now: In
         {count(objects, 'object')} changed only there since {at(since)}. Both regions may have served traffic
         for at most {span(millis(overlapMillis))}.
       </p>
-      {listed.length > 0 && (
-        <ul>
-          {listed.map((text) => (
-            <li key={text}>
-              <bdi>{text}</bdi>
-            </li>
-          ))}
-        </ul>
-      )}
+      {listed.length > 0 && <Messages texts={listed} />}
       <p class="quiet">
         The full list is in the store until you delete it: <bdi>{file}</bdi>
       </p>

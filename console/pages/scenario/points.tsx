@@ -6,7 +6,7 @@ import { type Instant, parseDuration } from '../../../src/domain/base/time.ts';
 import { newestFirst } from '../../../src/domain/data/points/point-order.ts';
 import { type ScenarioObject, specOf } from '../../../src/domain/records/scenario/facts.ts';
 import { historyOf } from '../../../src/domain/views/overview/figures.ts';
-import { useLive, useStart } from '../../live/use-live.ts';
+import { useStart } from '../../live/use-live.ts';
 import type { ConsolePoint, World } from '../../live/world.ts';
 import { Button } from '../../parts/button.tsx';
 import { Ago } from '../../parts/figures.tsx';
@@ -150,7 +150,14 @@ function Point({ point, known, isChosen, onOpen, now }: PointProps) {
   );
 }
 
-function Verification({ point: { provenAt, verifiedAt }, now }: { point: PointStatus; now: Instant }) {
+function Verification({
+  point: { provenAt, verifiedAt, damage },
+  now,
+}: {
+  point: PointStatus;
+  now: Instant;
+}) {
+  if (damage !== undefined) return <State mark="warn">Damaged</State>;
   if (provenAt !== undefined)
     return (
       <State mark="ok">
@@ -166,17 +173,15 @@ function Verification({ point: { provenAt, verifiedAt }, now }: { point: PointSt
 
 /** Requests a recovery point now. */
 function CaptureButton({ scenario }: { scenario: ScenarioObject }) {
-  const { whyDisabled } = useLive();
-  const { start, isStarting, refusal } = useStart(scenario.namespace);
-  const disabledReason = whyDisabled(scenario.namespace) ?? (isStarting ? 'Starting…' : undefined);
+  const { start, notNow, refusal } = useStart(scenario.namespace);
   const capture = (keep: boolean) => () =>
     start({ scenario: scenario.name, kind: 'Capture', keep, reason: 'requested in the console' });
   return (
     <div class="buttons actions">
-      <Button disabledReason={disabledReason} onClick={capture(false)}>
+      <Button disabledReason={notNow} onClick={capture(false)}>
         Capture now
       </Button>
-      <Button disabledReason={disabledReason} onClick={capture(true)}>
+      <Button disabledReason={notNow} onClick={capture(true)}>
         Capture and keep
       </Button>
       <ErrorMessage as="span" text={refusal} />

@@ -1,5 +1,6 @@
 /** The scenario page. State, next action and key figures come first; the details follow in collapsed sections. */
 
+import { keptPoints } from '../../../src/domain/data/points/last-good-data.ts';
 import {
   gatherScenarioFacts,
   isMoved,
@@ -28,6 +29,7 @@ import { Pvcs, Replicators, RetainedVolumes } from './data.tsx';
 import { Fencing } from './fencing.tsx';
 import { History, LastTest } from './history.tsx';
 import { KeyFigures } from './key-figures.tsx';
+import { MassDeletion } from './mass-deletion.tsx';
 import { Plots } from './plots.tsx';
 import { Points } from './points.tsx';
 import { noticesOf, type ProblemNotice } from './problems.ts';
@@ -65,6 +67,9 @@ export function Scenario({ namespace, name, isDialogOpen }: Props) {
       {isDialogOpen && <Failover scenario={scenario} world={world} />}
       {noticesOf(scenario, line, problems).map((problem, index) => (
         <Problem key={index} {...problem} namespace={namespace} />
+      ))}
+      {keptPoints(scenario.status).map((point) => (
+        <MassDeletion key={point} scenario={scenario} point={point} />
       ))}
       <Actions world={world} facts={facts} line={line} executions={executions} />
       <KeyFigures facts={facts} line={line} />

@@ -12,13 +12,13 @@ import { Button } from '../../parts/button.tsx';
 import { useConfirmedStart } from '../../parts/confirmation.tsx';
 import { Dialog } from '../../parts/dialog.tsx';
 import { formatMessage } from '../../parts/names.ts';
-import { ErrorMessage } from '../../parts/notice.tsx';
+import { ErrorMessage, Messages } from '../../parts/notice.tsx';
 
 const VERBS = { Switchover: 'Switch over', Failback: 'Fail back' } as const;
 
 export function MoveButton({ facts }: { facts: ScenarioFacts }) {
   const { whyDisabled } = useLive();
-  // Fixed when the dialog opens: a confirmation for one direction must not apply to the other.
+  // The direction is fixed when the dialog opens: a confirmation for one direction must not apply to the other.
   const [openPreview, setOpenPreview] = useState<MovePreview>();
   const preview = previewMove(facts);
   const fenced = conditionOf(facts, 'Fenced');
@@ -38,7 +38,7 @@ export function MoveButton({ facts }: { facts: ScenarioFacts }) {
       {openPreview !== undefined && (
         <MoveDialog
           scenario={facts.scenario}
-          preview={openPreview}
+          preview={preview.from === openPreview.from ? preview : openPreview}
           notNow={disabledReason}
           onLeave={() => setOpenPreview(undefined)}
         />
@@ -56,7 +56,7 @@ interface Props {
 
 function MoveDialog({ scenario: { namespace, name }, preview, notNow, onLeave }: Props) {
   const { kind, from, to, consequences } = preview;
-  const { inputs, action, refusal } = useConfirmedStart({
+  const { inputs, action } = useConfirmedStart({
     namespace,
     subject: name,
     execution: { scenario: name, kind, from },
@@ -68,13 +68,8 @@ function MoveDialog({ scenario: { namespace, name }, preview, notNow, onLeave }:
       <p class="loss">
         The application is <b>down</b> during the move.
       </p>
-      <ul>
-        {consequences.map((text) => (
-          <li key={text}>{formatMessage(text)}</li>
-        ))}
-      </ul>
+      <Messages texts={consequences} />
       {inputs}
-      <ErrorMessage text={refusal} />
     </Dialog>
   );
 }
@@ -89,16 +84,14 @@ interface TestProps {
 
 /** Starts a DR test of the latest recovery point, or explains why that is not possible. */
 export function TestButton({ scenario, executions, isRecommended }: TestProps) {
-  const { whyDisabled } = useLive();
-  const { start, isStarting, refusal } = useStart(scenario.namespace);
+  const { start, notNow, refusal } = useStart(scenario.namespace);
   const running = executions.find(blocks('Test'));
   const disabledReason =
-    whyDisabled(scenario.namespace) ??
+    notNow ??
     (scenario.status.recoveryPoint === undefined
       ? 'There is no verified recovery point to test.'
       : undefined) ??
-    (running && `${running.name} is running, and only one execution can run at a time.`) ??
-    (isStarting ? 'Starting…' : undefined);
+    (running && `${running.name} is running, and only one execution can run at a time.`);
   return (
     <>
       <Button

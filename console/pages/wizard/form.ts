@@ -6,9 +6,11 @@ import {
   drScenarioKind,
   drScenarioSpec,
 } from '../../../src/api/v1alpha1/dr-scenario.ts';
+import type { VolumesSpec } from '../../../src/api/v1alpha1/dr-scenario-volumes.ts';
 import { matchesWildcard } from '../../../src/domain/base/wildcard.ts';
 import type { RegionObject, ScenarioObject } from '../../../src/domain/records/scenario/facts.ts';
 import { type Amount, amountOf, lengthOf, textOf } from './amount.ts';
+import type { Answer } from './pvc-questions.ts';
 
 export interface Form {
   /** The name and namespace of the DRScenario. */
@@ -22,19 +24,28 @@ export interface Form {
   readonly namespaces: readonly string[];
   /** The objects to exclude from those namespaces. */
   readonly exclude: readonly string[];
+  /** By `namespace/name` of the PVC. */
+  readonly answers: Readonly<Record<string, Answer>>;
 }
-export type Field = keyof Form;
+export type Field = Exclude<keyof Form, 'answers'>;
 
-export const emptyForm = (namespace: string | undefined): Form => ({
+export const emptyForm = (namespace: string): Form => ({
   name: '',
-  namespace: namespace ?? '',
+  namespace,
   rpo: { number: '5', unit: 'minutes' },
   rto: { number: '15', unit: 'minutes' },
   source: '',
   recovery: '',
   namespaces: [],
   exclude: [],
+  answers: {},
 });
+
+/** The name of a new scenario follows its first namespace, until the user enters another. */
+export function withNameFollowing(before: Form, after: Form): Form {
+  const isFollowing = before.name === (before.namespaces[0] ?? '') && after.name === before.name;
+  return isFollowing ? { ...after, name: after.namespaces[0] ?? '' } : after;
+}
 
 /** The session's namespace if a region admits its scenarios, and otherwise one that is admitted. */
 export function startingNamespace(own: string, regions: readonly RegionObject[]): string {
@@ -52,6 +63,7 @@ export const formOf = ({ namespace, name, spec }: ScenarioObject): Form => ({
   recovery: spec.recovery.region,
   namespaces: spec.resources.namespaces,
   exclude: spec.resources.exclude ?? [],
+  answers: {},
 });
 
 /** The regions that can be a source or a target. The objective cluster's region cannot, as it must outlive both. */
@@ -116,9 +128,14 @@ export interface FormSpec {
   readonly recovery: { readonly region: string };
   readonly objectives: { readonly rpo: string; readonly rto: string };
   readonly resources: { readonly namespaces: readonly string[]; readonly exclude?: readonly string[] };
+  readonly replication?: { readonly volumes: Partial<VolumesSpec> };
 }
 
-export const formSpecOf = ({ source, recovery, rpo, rto, namespaces, exclude }: Form): FormSpec => ({
+export const formSpecOf = (
+  { source, recovery, rpo, rto, namespaces, exclude }: Form,
+  volumes?: Partial<VolumesSpec>,
+): FormSpec => ({
+  ...(volumes && { replication: { volumes } }),
   source: { region: source },
   recovery: { region: recovery },
   objectives: { rpo: textOf(rpo) ?? '', rto: textOf(rto) ?? '' },
@@ -133,17 +150,21 @@ export function specOf(formSpec: FormSpec, before: DRScenarioSpec | undefined): 
     ...before,
     ...formSpec,
     resources: { ...resources, ...formSpec.resources },
+    replication: { ...before.replication, ...formSpec.replication },
     suspend: false,
   });
 }
 
 /** The spec of a draft: only the fields that decide what is replicated and how, without notifications or DNS. */
-export interface DraftSpec extends FormSpec {
+export interface DraftSpec extends Omit<FormSpec, 'replication'> {
   readonly dependencies?: DRScenarioSpec['dependencies'];
   readonly replication?: DRScenarioSpec['replication'];
 }
 
-export function draftSpecOf(formSpec: FormSpec, before: DRScenarioSpec | undefined): DraftSpec {
+export function draftSpecOf(
+  formSpec: Omit<FormSpec, 'replication'>,
+  before: DRScenarioSpec | undefined,
+): DraftSpec {
   if (before === undefined) return formSpec;
   const { exclude: _exclude, ...resources } = before.resources;
   const { dependencies, replication } = before;

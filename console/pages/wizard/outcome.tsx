@@ -1,22 +1,20 @@
 /** The summary in the review step: replicated objects and PVCs, exclusions, the forecast and the changes. */
 
-import { useEffect, useState } from 'preact/hooks';
 import type { DRScenarioSpec } from '../../../src/api/v1alpha1/dr-scenario.ts';
 import { firstFew } from '../../../src/domain/base/first-few.ts';
 import { parseDuration } from '../../../src/domain/base/time.ts';
 import { measuredDurations } from '../../../src/domain/executions/feasibility/durations.ts';
 import { forecastFor } from '../../../src/domain/executions/feasibility/forecast.ts';
 import { specDiff } from '../../../src/domain/executions/protection/spec-diff.ts';
-import { EMPTY_GRAPH, type PlanDiff, planDiff } from '../../../src/domain/graph/diff/plan-diff.ts';
-import type { GraphRecord } from '../../../src/domain/graph/render/record.ts';
+import { EMPTY_GRAPH, planDiff } from '../../../src/domain/graph/diff/plan-diff.ts';
 import type { ScenarioObject } from '../../../src/domain/records/scenario/facts.ts';
 import { executionsOf } from '../../live/executions.ts';
-import { useLive } from '../../live/use-live.ts';
 import type { World } from '../../live/world.ts';
 import { DurationVsTarget, Fact, Facts } from '../../parts/figures.tsx';
 import { count, partsOf } from '../../parts/names.ts';
-import { Message } from '../../parts/notice.tsx';
+import { Messages } from '../../parts/notice.tsx';
 import { Section } from '../../parts/section.tsx';
+import { useGraph } from '../graph/order.tsx';
 import { Pvcs } from '../scenario/data.tsx';
 import { textOf } from './amount.ts';
 import type { Form } from './form.ts';
@@ -25,13 +23,13 @@ import type { PreviewResult } from './use-draft-preview.ts';
 interface Props {
   readonly form: Form;
   readonly found: PreviewResult;
-  readonly spec: DRScenarioSpec;
   readonly before: ScenarioObject | undefined;
   readonly world: World;
 }
 
-export function Outcome({ form, found: { record, volumes, warnings }, spec, before, world }: Props) {
-  const present = useCurrentGraph(before);
+export function Outcome({ form, found: { record, volumes, warnings }, before, world }: Props) {
+  const answer = useGraph(before ?? { ...form, status: {} });
+  const present = answer?.kind === 'graph' ? answer.record : undefined;
   const hostnames = before?.spec.dns.records.map(({ hostname }) => hostname) ?? [];
   const journals =
     before === undefined ? [] : executionsOf(before, world.executions).map(({ status }) => status);
@@ -44,9 +42,8 @@ export function Outcome({ form, found: { record, volumes, warnings }, spec, befo
   const isMeasured = prediction?.basis !== 'prior';
   return (
     <>
-      {before !== undefined && (
-        <Changes spec={spec} before={before.spec} effect={effect} isKnown={present !== undefined} />
-      )}
+      {present !== undefined && <Objects title="newly protected" objects={effect.added} />}
+      {present !== undefined && <Objects title="no longer protected" objects={effect.dropped} />}
       <Facts>
         <Fact
           term="Expected recovery time"
@@ -62,13 +59,7 @@ export function Outcome({ form, found: { record, volumes, warnings }, spec, befo
         <Pvcs volumes={volumes.map((volume) => ({ ...volume, transfers: [] }))} now={world.now} />
       )}
       <Section id="to-know" title="Notes">
-        <ul class="plain-list">
-          {notesOn(record, warnings).map((text) => (
-            <li key={text}>
-              <Message text={text} />
-            </li>
-          ))}
-        </ul>
+        <Messages class="plain-list" texts={notesOn(record, warnings)} />
       </Section>
     </>
   );
@@ -101,32 +92,11 @@ function notesOn(
   ];
 }
 
-/** Loads the current graph of the scenario being edited. It is undefined until loaded. */
-function useCurrentGraph(scenario: ScenarioObject | undefined): GraphRecord | undefined {
-  const live = useLive();
-  const [record, setRecord] = useState<GraphRecord>();
-  useEffect(() => {
-    if (scenario === undefined) return;
-    void live.graphOf(scenario).then((answer) => {
-      if (answer.kind === 'graph') setRecord(answer.record);
-    });
-  }, [scenario, live]);
-  return record;
-}
-
 /** The limit for each list. The remaining objects are only counted. */
 const MAX_LISTED_OBJECTS = 20;
 
-interface ChangesProps {
-  readonly spec: DRScenarioSpec;
-  readonly before: DRScenarioSpec;
-  readonly effect: PlanDiff;
-  /** Whether the currently protected objects are known. */
-  readonly isKnown: boolean;
-}
-
-/** Previews the effect of editing a scenario. */
-function Changes({ spec, before, effect: { added, dropped }, isKnown }: ChangesProps) {
+/** The fields that an edit changes. */
+export function Changes({ spec, before }: Record<'spec' | 'before', DRScenarioSpec>) {
   const fields = specDiff(before, spec);
   return (
     <Section id="changes" title="Changes">
@@ -146,29 +116,23 @@ function Changes({ spec, before, effect: { added, dropped }, isKnown }: ChangesP
           </li>
         ))}
       </ul>
-      {isKnown && (
-        <>
-          <Objects title="newly protected" keys={added.map(({ key }) => key)} />
-          <Objects title="no longer protected" keys={dropped.map(({ key }) => key)} />
-        </>
-      )}
     </Section>
   );
 }
 
-const Objects = ({ title, keys }: { title: string; keys: readonly string[] }) =>
-  keys.length === 0 ? null : (
+const Objects = ({ title, objects }: { title: string; objects: readonly { readonly key: string }[] }) =>
+  objects.length === 0 ? null : (
     <details>
       <summary>
-        {count(keys.length, 'object')} {title}
+        {count(objects.length, 'object')} {title}
       </summary>
       <ul class="plain-list">
-        {keys.slice(0, MAX_LISTED_OBJECTS).map((key) => (
+        {objects.slice(0, MAX_LISTED_OBJECTS).map(({ key }) => (
           <li key={key}>
             <bdi>{key}</bdi>
           </li>
         ))}
-        {keys.length > MAX_LISTED_OBJECTS && <li>and {keys.length - MAX_LISTED_OBJECTS} more</li>}
+        {objects.length > MAX_LISTED_OBJECTS && <li>and {objects.length - MAX_LISTED_OBJECTS} more</li>}
       </ul>
     </details>
   );

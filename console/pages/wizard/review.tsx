@@ -7,22 +7,25 @@ import type { ScenarioObject } from '../../../src/domain/records/scenario/facts.
 import type { World } from '../../live/world.ts';
 import { Button } from '../../parts/button.tsx';
 import { described, Field } from '../../parts/field.tsx';
-import { Message, Notice } from '../../parts/notice.tsx';
+import { Message, Notice, Paragraph } from '../../parts/notice.tsx';
 import { Section } from '../../parts/section.tsx';
-import { type Form, formSpecOf, manifestOf, specOf } from './form.ts';
+import { type Form, type FormSpec, manifestOf, specOf } from './form.ts';
 import type { StepProps } from './objectives.tsx';
-import { Outcome } from './outcome.tsx';
+import { Changes, Outcome } from './outcome.tsx';
+import type { Answer, Question } from './pvc-questions.ts';
 import type { SourcePreview } from './use-draft-preview.ts';
 
 interface Props extends StepProps {
+  readonly formSpec: FormSpec;
+  readonly questions: readonly Question[];
   readonly sourcePreview: SourcePreview;
   /** The scenario being edited. Undefined for a new one. */
   readonly before: ScenarioObject | undefined;
   readonly world: World;
 }
 
-export function Review({ form, onForm, problems, sourcePreview, before, world }: Props) {
-  const spec = specOf(formSpecOf(form), before?.spec);
+export function Review({ form, onForm, problems, formSpec, questions, sourcePreview, before, world }: Props) {
+  const spec = specOf(formSpec, before?.spec);
   const { found, isLoading, problem } = sourcePreview;
   return (
     <div class="two">
@@ -38,22 +41,62 @@ export function Review({ form, onForm, problems, sourcePreview, before, world }:
             />
           </Field>
         )}
+        {before !== undefined && <Changes spec={spec} before={before.spec} />}
         {problem !== undefined && (
-          <Notice mark="bad">
-            <Message text={problem} />
+          <Notice mark="warn">
+            There is no preview of {form.source}: <Message text={problem} />
           </Notice>
         )}
         <p role="status" class="quiet">
           {isLoading && `Reading ${form.source}…`}
         </p>
         {found !== undefined && !isLoading && problem === undefined && (
-          <Outcome form={form} found={found} spec={spec} before={before} world={world} />
+          <>
+            {questions.map((question) => (
+              <PvcQuestion
+                key={question.pvc}
+                {...question}
+                onAnswer={(answer) => onForm({ answers: { ...form.answers, [question.pvc]: answer } })}
+              />
+            ))}
+            <Outcome form={form} found={found} before={before} world={world} />
+          </>
         )}
       </div>
       <Manifest form={form} spec={spec} isNew={before === undefined} />
     </div>
   );
 }
+
+const ANSWERS: readonly (readonly [Answer, string])[] = [
+  ['LiveCopy', 'Copy it while in use: it has plain files, and no database'],
+  ['Exclude', 'Do not copy its data: it starts empty after a failover'],
+  ['Later', 'Decide later: it may not be protected until then'],
+];
+
+const LIVE_COPY =
+  'Its storage has no snapshots, so its files would be read while they change. That suits uploads and documents. If it has a database, decide later: Antipode locks one that it recognises, such as SQLite, unless you allow this copy';
+
+const PvcQuestion = ({
+  pvc,
+  obstacle,
+  answer,
+  onAnswer,
+}: Question & { onAnswer: (answer: Answer) => void }) => (
+  <fieldset class="tree">
+    <legend>PVC {pvc}</legend>
+    <Paragraph
+      class="quiet"
+      text={obstacle === undefined ? LIVE_COPY : `Its data cannot be copied: ${obstacle}`}
+    />
+    {ANSWERS.filter(([value]) => value !== 'LiveCopy' || obstacle === undefined).map(([value, label]) => (
+      <label key={value} class="choice-row">
+        <input type="radio" name={pvc} checked={answer === value} onChange={() => onAnswer(value)} />
+        {label}
+      </label>
+    ))}
+  </fieldset>
+);
 
 interface ManifestProps {
   readonly form: Form;

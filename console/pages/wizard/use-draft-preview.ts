@@ -4,9 +4,11 @@
  */
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { DRScenarioSpec, DRScenarioStatus } from '../../../src/api/v1alpha1/dr-scenario.ts';
+import { DRAFT_PREFIX } from '../../../src/api/v1alpha1/draft-name.ts';
 import { elapsed, fromRfc3339, minutes } from '../../../src/domain/base/time.ts';
 import type { GraphRecord } from '../../../src/domain/graph/render/record.ts';
-import { messageOf } from '../../live/requests.ts';
+import { graphOf } from '../../live/published.ts';
+import { API, messageOf } from '../../live/requests.ts';
 import { useLive, useWorld } from '../../live/use-live.ts';
 import type { Live } from '../../live/world.ts';
 import { partsOf } from '../../parts/names.ts';
@@ -50,7 +52,7 @@ function useDraftPreview(namespace: string, spec: DraftSpec | undefined): DraftP
   useEffect(() => {
     if (!isPublished || draft === undefined) return;
     let isCurrent = true;
-    void live.graphOf(draft).then((answer) => {
+    void graphOf(live.fetch, draft).then((answer) => {
       if (!isCurrent) return;
       if (answer.kind === 'none') return setRefusal(answer.message);
       const { volumes = [], graph } = status ?? {};
@@ -71,14 +73,14 @@ function useDraftPreview(namespace: string, spec: DraftSpec | undefined): DraftP
 const MAX_DRAFT_AGE = minutes(12 * 60);
 
 function useStaleDraftCleanup(): void {
-  const { scenarios, world } = useLive();
+  const live = useLive();
   useEffect(() => {
-    const { drafts, now } = world();
+    const { drafts, now } = live.world();
     for (const { namespace, name, status } of drafts) {
       const since = fromRfc3339(status.conditions?.[0]?.lastTransitionTime ?? '');
-      if (since !== undefined && elapsed(since, now) > MAX_DRAFT_AGE) scenarios.removeDraft(namespace, name);
+      if (since !== undefined && elapsed(since, now) > MAX_DRAFT_AGE) removeDraft(live, { namespace, name });
     }
-  }, [scenarios, world]);
+  }, [live]);
 }
 
 /** Returns the draft as last written. Writes are serialised, so the last one wins. */
@@ -106,8 +108,7 @@ function useDraft(
     });
   }, [text, namespace, live]);
   useEffect(() => {
-    const remove = (): void =>
-      void last.current.then((one) => one && live.scenarios.removeDraft(one.namespace, one.name));
+    const remove = (): void => void last.current.then((one) => one && removeDraft(live, one));
     addEventListener('pagehide', remove);
     return () => {
       removeEventListener('pagehide', remove);
@@ -119,7 +120,7 @@ function useDraft(
 
 /** @throws RefusedError */
 async function writeDraft(
-  { scenarios }: Live,
+  live: Live,
   before: Draft | undefined,
   namespace: string,
   spec: DraftSpec,
@@ -127,11 +128,18 @@ async function writeDraft(
   if (before?.namespace === namespace) {
     // A merge patch keeps the fields that it omits, so `exclude` must be removed explicitly.
     const resources = { exclude: null, ...spec.resources };
-    const { generation } = await scenarios.change(namespace, before.name, { ...spec, resources });
+    const { generation } = await live.patch('drscenarios', before, { spec: { ...spec, resources } });
     return { ...before, generation, spec };
   }
-  if (before !== undefined) scenarios.removeDraft(before.namespace, before.name);
-  return { namespace, spec, ...(await scenarios.createDraft(namespace, spec)) };
+  if (before !== undefined) removeDraft(live, before);
+  const metadata = { generateName: DRAFT_PREFIX, namespace };
+  return { ...(await live.create('drscenarios', metadata, { ...spec, suspend: true })), spec };
+}
+
+/** Also works while the page is closing. Errors are ignored, because there is no page left to show them. */
+function removeDraft({ fetch }: Live, { namespace, name }: Pick<Draft, 'namespace' | 'name'>): void {
+  const request = { method: 'DELETE', keepalive: true, headers: { 'x-antipode': 'console' } };
+  fetch(`${API}/namespaces/${namespace}/drscenarios/${name}`, request).catch(() => undefined);
 }
 
 export type Progress =

@@ -1,12 +1,12 @@
 /** The three-step wizard that creates or edits a scenario. */
 import type { ComponentChildren } from 'preact';
-import { useEffect, useState } from 'preact/hooks';
+import { useLayoutEffect, useState } from 'preact/hooks';
 import type { ScenarioObject } from '../../../src/domain/records/scenario/facts.ts';
 import { useAction, useLive, useWorld } from '../../live/use-live.ts';
 import { Button } from '../../parts/button.tsx';
 import { ErrorMessage } from '../../parts/notice.tsx';
 import { Missing, Title } from '../../parts/section.tsx';
-import { scenarioHref } from '../../route.ts';
+import { changeHref, scenarioHref } from '../../route.ts';
 import {
   emptyForm,
   type Field,
@@ -16,11 +16,13 @@ import {
   patchOf,
   problemsOf,
   startingNamespace,
+  withNameFollowing,
 } from './form.ts';
 import { Objectives } from './objectives.tsx';
+import { type Question, questionsOf, volumesSpecOf } from './pvc-questions.ts';
 import { Review } from './review.tsx';
 import { Selection } from './selection.tsx';
-import { useSourcePreview } from './use-draft-preview.ts';
+import { type SourcePreview, useSourcePreview } from './use-draft-preview.ts';
 
 interface Step {
   readonly title: string;
@@ -35,68 +37,99 @@ const STEPS: readonly Step[] = [
 const DEPTHS = ['nothing', 'services', 'whole'] as const;
 const LAST = STEPS.length - 1;
 
-/** @param scenario the scenario to edit; omit it to create one */
-export function Wizard({ scenario }: { scenario?: ScenarioObject }) {
+/** The form of a new scenario that was neither saved nor cancelled, for a user who has left the wizard and returns. */
+let unsaved: Form | undefined;
+
+interface Props {
+  /** The scenario to edit. Omit it to create one. */
+  readonly scenario?: ScenarioObject;
+  /** The step in the address, so that the browser's history moves between the steps. */
+  readonly step: number;
+}
+
+export function Wizard({ scenario, step: requested }: Props) {
   const world = useWorld();
-  const { whyDisabled, scenarios } = useLive();
+  const live = useLive();
   // Fixed when the wizard opens, so that saving does not undo concurrent changes.
   const [before] = useState(scenario);
   const [defaultNamespace] = useState(
-    before?.namespace ?? startingNamespace(world.session?.namespace ?? '', world.regions),
+    before?.namespace ??
+      world.onlyNamespace ??
+      startingNamespace(world.session?.namespace ?? '', world.regions),
   );
-  const [form, setForm] = useState<Form>(() =>
-    before === undefined ? emptyForm(defaultNamespace) : formOf(before),
+  const [form, setForm] = useState(() =>
+    before ? formOf(before) : (unsaved ?? emptyForm(defaultNamespace)),
   );
-  const [step, setStep] = useState(0);
+  const all = problemsOf(form, before === undefined ? world.scenarios : []);
+  // An address cannot skip a step that is incomplete.
+  const step = STEPS.findIndex(
+    ({ fields }, i) => i === Math.min(requested, LAST) || fields.some((field) => field in all),
+  );
+  const hrefOf = (to: number): string => `${before ? changeHref(before) : '#/new'}/${to + 1}`;
   const [isTried, setTried] = useState(false);
+  useLayoutEffect(() => {
+    setTried(false);
+    if (step !== requested) location.replace(hrefOf(step));
+  }, [requested]);
   const sourcePreview = useSourcePreview(form, before?.spec, DEPTHS[step] ?? 'nothing');
+  const questions = questionsOf(sourcePreview.found?.volumes ?? [], form.answers, before);
+  const formSpec = formSpecOf(form, volumesSpecOf(questions, before?.spec.replication.volumes));
+  const patch = before && patchOf(formSpecOf(formOf(before)), formSpec);
   const { run, isBusy: isSaving, refusal } = useAction();
+  const forget = (): void => {
+    if (before === undefined) unsaved = undefined;
+  };
   const save = async (): Promise<void> => {
     const { namespace, name } = form;
-    await (before === undefined
-      ? scenarios.create(namespace, name, formSpecOf(form))
-      : scenarios.change(namespace, name, patchOf(formSpecOf(formOf(before)), formSpecOf(form))));
+    await (patch
+      ? live.patch('drscenarios', form, { spec: patch })
+      : live.create('drscenarios', { namespace, name }, formSpec));
+    forget();
     location.hash = scenarioHref(form);
   };
-  const all = problemsOf(form, before === undefined ? world.scenarios : []);
-  const invalidField = STEPS[step]?.fields.find((field) => all[field] !== undefined);
-  const go = (to: number): void => {
-    setTried(false);
-    setStep(to);
-  };
+  // Only another selection needs the source region, which may be down.
+  const needsPreview = patch === undefined || 'resources' in patch || 'source' in patch;
+  const disabledReason =
+    (isSaving ? 'Saving…' : undefined) ??
+    (form.namespace === defaultNamespace && defaultNamespace !== ''
+      ? live.whyDisabled(defaultNamespace, before ? 'patch DRScenarios' : 'create DRScenarios')
+      : undefined) ??
+    (step === LAST && needsPreview ? whyNotReviewed(sourcePreview, questions) : undefined);
   const next = (event: Event): void => {
     event.preventDefault();
     setTried(true);
+    const invalidField = STEPS[step]?.fields.find((field) => field in all);
     if (invalidField !== undefined) return document.getElementById(invalidField)?.focus();
     if (step === LAST) return run(save);
-    if (step === LAST - 1 && form.name === '') setForm({ ...form, name: form.namespaces[0] ?? '' });
-    go(step + 1);
+    location.hash = hrefOf(step + 1);
   };
-  const denial =
-    form.namespace === defaultNamespace && defaultNamespace !== ''
-      ? whyDisabled(defaultNamespace, 'create DRScenarios')
-      : undefined;
-  const previewBlocker =
-    sourcePreview.problem ?? (sourcePreview.isLoading ? 'Reading the source region…' : undefined);
-  const disabledReason = isSaving ? 'Saving…' : (denial ?? (step === LAST ? previewBlocker : undefined));
-  const common = {
-    form,
-    onForm: (changes: Partial<Form>) => setForm((now) => ({ ...now, ...changes })),
-    problems: isTried ? all : {},
-  };
+  const onForm = (changes: Partial<Form>): void =>
+    setForm((now) =>
+      before ? { ...now, ...changes } : (unsaved = withNameFollowing(now, { ...now, ...changes })),
+    );
+  const common = { form, onForm, problems: isTried ? all : {} };
   return (
     <form class="wizard" onSubmit={next} noValidate>
       <Head step={step}>{before === undefined ? 'New scenario' : `Edit ${before.name}`}</Head>
       {step === 0 && <Objectives {...common} regions={world.regions} isNew={before === undefined} />}
       {step === 1 && <Selection {...common} sourcePreview={sourcePreview} scenarios={world.scenarios} />}
-      {step === LAST && <Review {...common} sourcePreview={sourcePreview} before={before} world={world} />}
+      {step === LAST && (
+        <Review
+          {...common}
+          formSpec={formSpec}
+          questions={questions}
+          sourcePreview={sourcePreview}
+          before={before}
+          world={world}
+        />
+      )}
       <ErrorMessage text={refusal} />
       <footer class="buttons">
-        {step > 0 && <Button onClick={() => go(step - 1)}>Back</Button>}
+        {step > 0 && <Button onClick={() => location.assign(hrefOf(step - 1))}>Back</Button>}
         <Button type="submit" variant="main" disabledReason={disabledReason} onClick={next}>
           {step < LAST ? 'Next' : before === undefined ? 'Start protecting' : 'Save'}
         </Button>
-        <a class="button plain" href={before === undefined ? '#/' : scenarioHref(before)}>
+        <a class="button plain" href={before === undefined ? '#/' : scenarioHref(before)} onClick={forget}>
           Cancel
         </a>
       </footer>
@@ -104,8 +137,18 @@ export function Wizard({ scenario }: { scenario?: ScenarioObject }) {
   );
 }
 
+function whyNotReviewed(
+  { problem, isLoading }: SourcePreview,
+  questions: readonly Question[],
+): string | undefined {
+  const open = questions.find(({ answer }) => answer === undefined);
+  return (
+    problem ??
+    (isLoading ? 'Reading the source region…' : open && `Choose what to do with PVC ${open.pvc} first.`)
+  );
+}
+
 function Head({ step, children }: { step: number; children: ComponentChildren }) {
-  useEffect(() => document.querySelector<HTMLElement>('h1')?.focus(), [step]);
   return (
     <header class="page-head">
       <Title>{children}</Title>
@@ -121,11 +164,11 @@ function Head({ step, children }: { step: number; children: ComponentChildren })
 }
 
 /** Opens the wizard for an existing scenario. */
-export function Change({ namespace, name }: { readonly namespace: string; readonly name: string }) {
+export function Change({ namespace, name, step }: { namespace: string; name: string; step: number }) {
   const scenario = useWorld().scenarios.find((one) => one.namespace === namespace && one.name === name);
   return scenario === undefined ? (
     <Missing what="DRScenario" namespace={namespace} name={name} />
   ) : (
-    <Wizard scenario={scenario} />
+    <Wizard scenario={scenario} step={step} />
   );
 }

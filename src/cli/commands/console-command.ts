@@ -6,7 +6,6 @@ import { createHandler, type Handler } from '../../console-server/handler.ts';
 import type { Clock } from '../../domain/base/time.ts';
 import type { Outside } from '../../outside/outside.ts';
 import { onAbort } from '../../system/runtime/deadline.ts';
-import { ANTIPODE_VERSION } from '../../system/version.ts';
 import { chooseConnection, type KubeconfigChoice } from '../connection/objective.ts';
 import { type AddCommand, type CommonOptions, withCommonOptions } from '../connection/with-objective.ts';
 import type { ConsoleEnvironment } from '../context.ts';
@@ -51,12 +50,7 @@ export async function runConsole(options: ConsoleOptions, cli: ConsoleSurroundin
     return problem("the console's files are not installed: build them with npm run build");
   const session = createSession(consoleDeps.randomBytes);
   const transport = consoleDeps.openTransport(chosen.connection);
-  const facts = {
-    cluster: transport.host,
-    context: chosen.context,
-    namespace: options.namespace ?? chosen.namespace,
-    version: ANTIPODE_VERSION,
-  };
+  const facts = { context: chosen.context, namespace: options.namespace ?? chosen.namespace };
   const handlerFor = (boundPort: number): Handler =>
     createHandler({
       clock,

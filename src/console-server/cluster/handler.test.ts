@@ -74,7 +74,6 @@ describe('a console in a cluster', () => {
 
     expect(await session({ cookie })).toEqual({
       namespace: 'shop',
-      version: '1.2.3',
       user: { name: 'ann', canLogOut: true },
     });
     expect(await session({ authorization: 'Bearer two' })).toMatchObject({

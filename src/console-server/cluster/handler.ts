@@ -31,8 +31,6 @@ export interface ClusterConsoleParts {
   readonly readPage: ReadPage;
   readonly clock: Clock;
   readonly getLocal: GetLocal;
-  /** The version of Antipode. */
-  readonly version: string;
 }
 
 export function createClusterHandler(parts: ClusterConsoleParts): Handler {
@@ -86,16 +84,16 @@ async function respondTo(
 
 async function sessionOf(
   request: IncomingMessage,
-  { transport, version }: ClusterConsoleParts,
+  { transport }: ClusterConsoleParts,
 ): Promise<SessionFacts | undefined> {
   const { token, by } = knownCaller(request);
   const who = await identifyToken(token, transport);
   if (who.kind === 'refused') return undefined;
   const chosen = namespaceOf(request.headers);
-  if (who.kind === 'unanswered') return { namespace: chosen ?? 'default', version };
+  if (who.kind === 'unanswered') return { namespace: chosen ?? 'default' };
   const { name } = who;
   const namespace = chosen ?? namespaceOfAccount(name) ?? 'default';
-  return { namespace, version, user: { name, canLogOut: by === 'cookie' } };
+  return { namespace, user: { name, canLogOut: by === 'cookie' } };
 }
 
 function knownCaller({ headers }: IncomingMessage): Caller {

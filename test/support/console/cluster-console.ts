@@ -42,7 +42,6 @@ export async function startClusterConsole({ answer, readPage, clock }: Around) {
     getLocal,
     transport,
     readPage,
-    version: '1.2.3',
   });
   const running = await serveConsole({ host: '127.0.0.1', port: 0 }, () => handler);
   return {

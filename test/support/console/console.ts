@@ -63,12 +63,7 @@ export async function startConsole(
       getLocal,
       guard: loopbackGuard(taken, session),
       connectionOf: () => transport,
-      sessionOf: async () => ({
-        cluster: transport.host,
-        context: 'main',
-        namespace: 'dr',
-        version: '1.2.3',
-      }),
+      sessionOf: async () => ({ context: 'main', namespace: 'dr' }),
       readPage: async (name) => {
         const text = pages[name];
         return text === undefined ? undefined : { contentType: 'text/html', body: Buffer.from(text) };
@@ -81,7 +76,6 @@ export async function startConsole(
     send(port, path, { ...asked, headers: { cookie, 'x-antipode': 'console', ...headers } });
   return {
     port,
-    host: `127.0.0.1:${api.port}`,
     session,
     clock,
     /** Sends a request with the cookie and header that the pages send. */

@@ -1,14 +1,17 @@
-/** Confirms an in-place restore, or the undoing of one. */
+/** Confirms a restore that may overwrite something, or the undoing of one. */
 import { useState } from 'preact/hooks';
+import { firstFew } from '../../../src/domain/base/first-few.ts';
 import { inPlaceConsequences, undoRequest } from '../../../src/domain/executions/pvc-restore.ts';
-import type { ExecutionObject, ScenarioObject } from '../../../src/domain/records/scenario/facts.ts';
-import { useLive } from '../../live/use-live.ts';
+import {
+  activeRegionOf,
+  type ExecutionObject,
+  type ScenarioObject,
+} from '../../../src/domain/records/scenario/facts.ts';
 import type { NewExecution } from '../../live/world.ts';
 import { Button } from '../../parts/button.tsx';
 import { useConfirmedStart } from '../../parts/confirmation.tsx';
 import { Dialog } from '../../parts/dialog.tsx';
-import { Problem } from '../../parts/field.tsx';
-import { formatMessage } from '../../parts/names.ts';
+import { Messages } from '../../parts/notice.tsx';
 
 interface Props {
   readonly title: string;
@@ -17,23 +20,25 @@ interface Props {
   readonly onLeave: () => void;
 }
 
-export function ReplaceDialog({ title, scenario, request, onLeave }: Props) {
-  const { whyDisabled } = useLive();
-  const { inputs, action, refusal } = useConfirmedStart({
+export function RestoreDialog({ title, scenario, request, onLeave }: Props) {
+  const { inputs, action } = useConfirmedStart({
     namespace: scenario.namespace,
     subject: scenario.name,
     execution: request,
-    blocker: whyDisabled(scenario.namespace),
   });
+  const replacesData = request.inPlace === true;
+  const label = replacesData ? 'Replace the data' : 'Restore';
+  const consequences = replacesData
+    ? inPlaceConsequences(request, scenario)
+    : [
+        `This restores ${firstFew(request.objects ?? [], 10)} in ${activeRegionOf(scenario)}`,
+        'A missing object is recreated with its missing dependencies, and a missing PVC with its data if the mover or a CSI snapshot copied it',
+        'An object that exists is reverted, and saved in the bucket first. A PVC that exists keeps its current data',
+      ];
   return (
-    <Dialog title={title} onLeave={onLeave} action={{ ...action, label: 'Replace the data' }}>
-      <ul>
-        {inPlaceConsequences(request, scenario).map((text) => (
-          <li key={text}>{formatMessage(text)}</li>
-        ))}
-      </ul>
+    <Dialog title={title} onLeave={onLeave} action={{ ...action, label }}>
+      <Messages texts={consequences} />
       {inputs}
-      <Problem id="replace" text={refusal} />
     </Dialog>
   );
 }
@@ -48,7 +53,7 @@ export function UndoButton({
     <div class="buttons">
       <Button onClick={() => setOpen(true)}>Undo this restore…</Button>
       {isOpen && (
-        <ReplaceDialog
+        <RestoreDialog
           title={`Undo ${execution.name}`}
           scenario={scenario}
           request={request}
