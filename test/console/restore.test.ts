@@ -8,7 +8,8 @@ import { MASS_DELETION_MARKER } from '../../src/domain/data/points/source-losses
 import { aCondition } from '../support/moves.ts';
 import { openPage, problemsOnAllScreens, SIZES } from './browser.ts';
 import { bundled } from './bundled.ts';
-import { HOSTILE_TEXT, object } from './sample-object.ts';
+import { execution, step } from './sample-executions.ts';
+import { ago, HOSTILE_TEXT, object } from './sample-object.ts';
 import { lostRegion, quiet, scenario } from './samples.ts';
 import { type ServedCluster, serveCluster } from './server.ts';
 
@@ -121,6 +122,37 @@ it('browses and recreates a PVC that has since been deleted', async () => {
     recoveryPoint: POINT,
     inspect: { pvc: 'shop/uploads', path: '/invoices' },
   });
+});
+
+it('puts a file back, and undoes that', async () => {
+  await open();
+  await openPoint();
+  await press('Browse shop/media');
+  await press('invoices/');
+  await page.getByText('2026 ü.pdf').waitFor();
+  expect(await problemsOnAllScreens(page, 'files')).toEqual([]);
+  await press('Put back 2026 ü.pdf');
+  await confirm('Restore');
+  const file = { objects: [pvc('media')], path: '/invoices/2026 ü.pdf' };
+  const spec = await started();
+  expect(spec).toEqual({ ...RESTORE, ...file });
+
+  const undo = 'shop-back-x7k2p';
+  const steps = [step(`put-back/${pvc('media')}`, 'PutBack', 9, 5)];
+  cluster.put('drexecutions', execution(undo, spec, { phase: 'Succeeded', steps }, ago(10)));
+  await press('Undo this restore…');
+  await confirm('Restore');
+
+  await expect.poll(() => cluster.created[1]?.object['spec']).toMatchObject({ ...file, undo });
+});
+
+it('opens only the database of a PVC', async () => {
+  await open();
+  await openPoint();
+  await press('Open its database for 4 hours');
+
+  expect(await started()).toEqual({ ...RESTORE, kind: 'Test', objects: [pvc('db')], keepFor: '4h' });
+  await page.getByRole('heading', { name: 'Database copy of shop' }).waitFor();
 });
 
 it('restores PVCs in place', async () => {

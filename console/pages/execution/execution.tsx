@@ -2,7 +2,7 @@
 
 import { fromRfc3339, type Instant } from '../../../src/domain/base/time.ts';
 import { hasEnded } from '../../../src/domain/records/journal/ended.ts';
-import { hasSteps, moves } from '../../../src/domain/records/journal/plan-kind.ts';
+import { hasSteps, isDrTest, moves, opensDatabase } from '../../../src/domain/records/journal/plan-kind.ts';
 import { isRollingBack } from '../../../src/domain/records/journal/rollback.ts';
 import type { ConsoleExecution } from '../../live/executions.ts';
 import { useWorld } from '../../live/use-live.ts';
@@ -29,7 +29,7 @@ export function Execution({ namespace, name }: { namespace: string; name: string
   return (
     <>
       <Head execution={execution} now={now} />
-      {spec.kind === 'Test' && !hasEnded(execution) && (
+      {isDrTest(spec) && !hasEnded(execution) && (
         <Notice mark="ok">
           <p>
             This DR test runs in isolated namespaces. Production is not affected, and replication continues.
@@ -90,7 +90,7 @@ function Head({ execution, now }: { execution: ConsoleExecution; now: Instant })
         <a href={spec.group ? regionHref(subject) : scenarioHref({ namespace, name: subject })}>{subject}</a>
       </p>
       <Title>
-        {spec.kind} of {subject}
+        {opensDatabase(spec) ? 'Database copy' : spec.kind} of {subject}
         {target}
       </Title>
       <p>

@@ -6,6 +6,7 @@ import type { ReportFormat } from '../../../src/api/v1alpha1/report-config-map.t
 import { millis } from '../../../src/domain/base/time.ts';
 import { locateReport } from '../../../src/domain/executions/report/published-report.ts';
 import { isLossGrowing } from '../../../src/domain/objects/point-format/stored-text.ts';
+import { opensDatabase } from '../../../src/domain/records/journal/plan-kind.ts';
 import type { ConsoleExecution } from '../../live/executions.ts';
 import { fetchReport } from '../../live/published.ts';
 import { useAction, useLive } from '../../live/use-live.ts';
@@ -31,7 +32,7 @@ export function Report({ execution }: { execution: ConsoleExecution }) {
           {message !== '' && ': '}
           <Message text={message} />
         </p>
-        {report !== undefined && (
+        {report !== undefined && !opensDatabase(spec) && (
           <Facts>
             <Fact
               term={spec.kind === 'Test' ? 'Data loss in a real failover' : 'Data loss'}

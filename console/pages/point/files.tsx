@@ -17,7 +17,13 @@ const MAX_ROWS = 500;
 const nameOf = (path: string): string => path.slice(path.lastIndexOf('/') + 1);
 const parentOf = (path: string): string => path.slice(0, path.lastIndexOf('/')) || '/';
 
-export function Files({ entry, inspect }: PointActions & { readonly entry: PvcEntry }) {
+interface Props extends PointActions {
+  readonly entry: PvcEntry;
+  /** Files can be put back only into a PVC that exists. */
+  readonly isDeleted: boolean;
+}
+
+export function Files({ entry, isDeleted, inspect, confirm }: Props) {
   const pvc = pvcNameFromKey(entry.claim);
   const [folder, setFolder] = useState('/');
   const [files, setFiles] = useState<readonly FileEntry[]>([]);
@@ -47,7 +53,7 @@ export function Files({ entry, inspect }: PointActions & { readonly entry: PvcEn
         </span>
       </div>
       <ErrorMessage text={refusal} />
-      <CompactTable label="Files" head={['Name', 'Size', 'Modified']}>
+      <CompactTable label="Files" head={['Name', 'Size', 'Modified', 'Actions']}>
         {files.slice(0, MAX_ROWS).map(({ path, type, size: bytes, mtime, target }) => (
           <Row key={path}>
             <RowName>
@@ -60,6 +66,17 @@ export function Files({ entry, inspect }: PointActions & { readonly entry: PvcEn
             </RowName>
             <Cell label="Size">{type === 'file' ? size(bytes) : '–'}</Cell>
             <Cell label="Modified">{formatTimestamps(mtime)}</Cell>
+            <Cell>
+              {!isDeleted && (
+                <Button
+                  variant="plain"
+                  aria-label={`Put back ${nameOf(path)}`}
+                  onClick={() => confirm({ objects: [entry.claim], path })}
+                >
+                  Put back…
+                </Button>
+              )}
+            </Cell>
           </Row>
         ))}
       </CompactTable>

@@ -85,6 +85,15 @@ export function Pvcs({ scenario, point, ...actions }: Props) {
               Browse
             </Button>
           )}
+          {pvc.isDatabase === true && pvc.strategy !== 'Exclude' && (
+            <Button
+              variant="plain"
+              disabledReason={notNow}
+              onClick={() => start({ kind: 'Test', objects: [pvc.claim], keepFor: '4h' })}
+            >
+              Open its database for 4 hours
+            </Button>
+          )}
         </div>
       ))}
       {objects.length > 0 && (
@@ -112,7 +121,9 @@ export function Pvcs({ scenario, point, ...actions }: Props) {
           </Button>
         </div>
       )}
-      {browsed && <Files key={browsed.claim} {...actions} entry={browsed} />}
+      {browsed && (
+        <Files key={browsed.claim} {...actions} entry={browsed} isDeleted={isDeleted(browsed.claim)} />
+      )}
     </>
   );
 }

@@ -26,21 +26,29 @@ export function RestoreDialog({ title, scenario, request, onLeave }: Props) {
     subject: scenario.name,
     execution: request,
   });
-  const replacesData = request.inPlace === true;
-  const label = replacesData ? 'Replace the data' : 'Restore';
-  const consequences = replacesData
-    ? inPlaceConsequences(request, scenario)
-    : [
-        `This restores ${firstFew(request.objects ?? [], 10)} in ${activeRegionOf(scenario)}`,
-        'A missing object is recreated with its missing dependencies, and a missing PVC with its data if the mover or a CSI snapshot copied it',
-        'An object that exists is reverted, and saved in the bucket first. A PVC that exists keeps its current data',
-      ];
+  const label = request.inPlace === true ? 'Replace the data' : 'Restore';
   return (
     <Dialog title={title} onLeave={onLeave} action={{ ...action, label }}>
-      <Messages texts={consequences} />
+      <Messages texts={consequencesOf(request, scenario)} />
       {inputs}
     </Dialog>
   );
+}
+
+function consequencesOf(request: NewExecution, scenario: ScenarioObject): readonly string[] {
+  const { objects = [], path, inPlace, undo } = request;
+  if (inPlace === true || undo !== undefined) return inPlaceConsequences(request, scenario);
+  const target = `${firstFew(objects, 10)} in ${activeRegionOf(scenario)}`;
+  return path === undefined
+    ? [
+        `This restores ${target}`,
+        'A missing object is recreated with its missing dependencies, and a missing PVC with its data if the mover or a CSI snapshot copied it',
+        'An object that exists is reverted, and saved in the bucket first. A PVC that exists keeps its current data',
+      ]
+    : [
+        `This puts ${path} back into ${target}, with its owner, mode and times`,
+        'Files that were added since stay, no Pod is stopped, and this can be undone',
+      ];
 }
 
 export function UndoButton({

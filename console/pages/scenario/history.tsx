@@ -2,6 +2,7 @@
 import { useState } from 'preact/hooks';
 import type { Instant } from '../../../src/domain/base/time.ts';
 import { hasEnded } from '../../../src/domain/records/journal/ended.ts';
+import { isDrTest } from '../../../src/domain/records/journal/plan-kind.ts';
 import type { ConsoleExecution } from '../../live/executions.ts';
 import { Button } from '../../parts/button.tsx';
 import { Ago } from '../../parts/figures.tsx';
@@ -65,7 +66,7 @@ const Execution = ({ execution, now }: { execution: ConsoleExecution; now: Insta
 
 /** The outcome and the checks of the last finished DR test. */
 export function LastTest({ executions, now }: { executions: readonly ConsoleExecution[]; now: Instant }) {
-  const last = executions.find((execution) => execution.spec.kind === 'Test' && hasEnded(execution));
+  const last = executions.find((execution) => isDrTest(execution.spec) && hasEnded(execution));
   return (
     <CollapsibleSection
       summary={

@@ -56,15 +56,15 @@ export interface RecoveryTime {
 const MAX_RECOVERY_TIMES = 8;
 
 /**
- * The most recent measurements, oldest first. A failed execution or a Restore of single objects did not recover the
+ * The most recent measurements, oldest first. A failed execution, or one for single objects, did not recover the
  * application, so it has no recovery time.
  * @param executions newest first
  */
 export const recoveryTimes = (executions: readonly ExecutionObject[]): readonly RecoveryTime[] =>
   executions
-    .flatMap(({ name, spec: { kind }, status: { phase, report } }) =>
-      phase === 'Succeeded' && kind !== 'Restore' && report !== undefined
-        ? [{ name, kind, duration: millis(report.achievedRtoMillis) }]
+    .flatMap(({ name, spec, status: { phase, report } }) =>
+      phase === 'Succeeded' && spec.objects === undefined && report !== undefined
+        ? [{ name, kind: spec.kind, duration: millis(report.achievedRtoMillis) }]
         : [],
     )
     .slice(0, MAX_RECOVERY_TIMES)
