@@ -102,6 +102,6 @@ it('follows a cross-site link to its page, and redirects to the login page when 
 
   known.delete('brief');
   await page.reload();
-  await expect.poll(() => page.getByRole('alert').textContent()).toContain('has expired');
+  expect(await page.getByRole('alert').textContent()).toContain('has expired');
   await page.context().close();
 });

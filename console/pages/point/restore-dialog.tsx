@@ -47,7 +47,8 @@ function consequencesOf(request: NewExecution, scenario: ScenarioObject): readon
       ]
     : [
         `This puts ${path} back into ${target}, with its owner, mode and times`,
-        'Files that were added since stay, no Pod is stopped, and this can be undone',
+        'Files that have changed since are replaced, and those that were added stay',
+        'No Pod is stopped, and this can be undone',
       ];
 }
 
