@@ -4,7 +4,7 @@
  * leave the volume. Paths are absolute within the volume, and in latin1, because a name need not be valid UTF-8.
  */
 import * as fs from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
 import { failure } from '../domain/data/mover/task.ts';
 import { MoverError } from './error.ts';
 import { hasCode, ifAccessible, isPermitted, LOST_AND_FOUND, walk, withFile } from './files.ts';
@@ -64,6 +64,7 @@ export function merge(wanted: string, folders: Folders, path = '/'): void {
     if (isWanted) adopt(raw(folder.path), stats);
     return;
   }
+  if (found !== undefined && isSameFile(live, found, source, stats)) return;
   if (found === undefined) {
     const below = stats.isDirectory() ? walk({ root: join(downloaded, FILES), skipped: [] }, raw(path)) : [];
     const paths = [path, ...Array.from(below, (entry) => entry.path.toString('latin1'))];
@@ -71,6 +72,25 @@ export function merge(wanted: string, folders: Folders, path = '/'): void {
   } else if (isWanted) setAside(live, raw(replaced, FILES, path), stats.isDirectory());
   else throw refusal(`${raw(path).toString()} is now a link or a file, and no folder`);
   fs.renameSync(source, live);
+}
+
+const COMPARED = ['size', 'mtimeMs', 'mode', 'uid', 'gid'] as const;
+const CHUNK_BYTES = 2 ** 20;
+
+/**
+ * With `fsGroup`, each start of a Pod changes the ctime of every file. Such a file must stay, because a process that
+ * has it open would go on writing to the replaced one.
+ */
+function isSameFile(live: Buffer, found: fs.Stats, source: Buffer, stats: fs.Stats): boolean {
+  if (!found.isFile() || COMPARED.some((field) => found[field] !== stats[field])) return false;
+  const chunkOf = (path: Buffer, position: number): Buffer => {
+    const chunk = Buffer.alloc(Math.min(CHUNK_BYTES, stats.size - position));
+    withFile(path, (file) => fs.readSync(file, chunk, { position }));
+    return chunk;
+  };
+  for (let position = 0; position < stats.size; position += CHUNK_BYTES)
+    if (!chunkOf(live, position).equals(chunkOf(source, position))) return false;
+  return true;
 }
 
 /** With a hard link, the application never finds the path missing. Folders and some storage have none. */
@@ -88,6 +108,8 @@ export function withdraw(folders: Folders): void {
   const list = raw(folders.downloaded, ADDED);
   const added = ifAccessible(() => withFile(list, (file) => fs.readFileSync(file, 'latin1'))) ?? '';
   for (const path of added.split('\0').slice(0, -1).toReversed()) {
+    // The list was on the volume, where the application may have written it.
+    if (resolve('/', path) !== path) throw refusal(`${raw(path).toString()} is not in the volume`);
     const found = statOf(raw(folders.volume, path));
     if (found === undefined) continue;
     using parent = pin(folders.volume, dirname(path));

@@ -74,7 +74,7 @@ export function ifAccessible<T>(read: () => T): T | undefined {
   try {
     return read();
   } catch (error) {
-    if (hasCode(error, 'ENOENT', 'ENOTDIR', 'EACCES', 'ESTALE', 'ENAMETOOLONG', 'ESRCH', 'EPERM'))
+    if (hasCode(error, 'ENOENT', 'ENOTDIR', 'ELOOP', 'EACCES', 'ESTALE', 'ENAMETOOLONG', 'ESRCH', 'EPERM'))
       return undefined;
     throw error;
   }

@@ -5,13 +5,24 @@
  *
  * An attempt first uploads what an interrupted one has left. An undo applies those snapshots, newest first.
  */
-import { existsSync, lstatSync, mkdirSync, readdirSync, renameSync, rmSync, statfsSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import {
+  existsSync,
+  lstatSync,
+  mkdirSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  type Stats,
+  statfsSync,
+} from 'node:fs';
+import { join } from 'node:path';
 import { arrayAt, numberAt, parseJson, textAt } from '../api/fields.ts';
 import { isWithin } from '../domain/base/paths.ts';
 import { formatBytes } from '../domain/base/progress.ts';
 import { REPLACED_TAG } from '../domain/data/mover/repository.ts';
 import { failure, type MoverResult, type PutBackOperation } from '../domain/data/mover/task.ts';
+import { findMissingPacks } from './check.ts';
+import { databaseFilesOf } from './database-files.ts';
 import { MoverError } from './error.ts';
 import { FILES, merge, pin, refusal, withdraw } from './exchange.ts';
 import { flush, hasCode, ifAccessible, literalPattern, WORK_FOLDER } from './files.ts';
@@ -45,6 +56,9 @@ export async function putBack(operation: PutBackOperation, place: Place): Promis
   try {
     // This writes a lock, so nothing is replaced while the bucket would refuse the replaced files.
     check(await withUnlock(place.keeper, { endedHosts: [] }, () => place.keeper(['cat', 'config'])));
+    // The replaced files are usually in the newest copy too, and restic uploads nothing that its index lists.
+    const damage = await findMissingPacks(place.keeper);
+    if (damage !== undefined) return damage;
     await uploadReplaced(place);
     const downloads = await ('undo' in source
       ? replacedBy(source.undo, place)
@@ -79,42 +93,58 @@ async function replacedBy(id: string, { restic }: Place): Promise<readonly Downl
 /** Selects what the volume lacks, so that a few files of a large folder need little room. */
 async function differences(snapshot: string, path: string, place: Place): Promise<readonly Download[]> {
   const downloads: { snapshot: string; paths: string[]; bytes: number }[] = [];
+  const isOfDatabase = databaseFilesOf(place.volume);
   let count = 0;
+  let ofDatabase: string | undefined;
   const onLine = (line: string): void => {
     const node = parseJson(line);
     const name = textAt(node, 'path');
     if (name === undefined) return;
     count += 1;
+    const stats = ifAccessible(() => lstatSync(join(place.volume, name)));
+    if (textAt(node, 'type') === 'file' && !hasSizeAndTime(node, stats) && isOfDatabase(name))
+      ofDatabase ??= name;
     let last = downloads.at(-1);
     if (last === undefined || !isWithin(name, last.paths.slice(-1))) {
-      if (isUnchanged(node, join(place.volume, name))) return;
+      if (isUnchanged(node, stats)) return;
       if (last === undefined || last.paths.length === MAX_PATTERNS) {
         last = { snapshot, paths: [], bytes: 0 };
         downloads.push(last);
       }
-      // restic lists a name that is not UTF-8 inexactly, so it is selected through its folder.
-      last.paths.push(name.includes('\uFFFD') ? dirname(name) : name);
+      last.paths.push(name);
     }
     last.bytes += numberAt(node, 'size') ?? 0;
   };
   const args = ['ls', snapshot, path, '--recursive', '--json', '--no-lock'];
   check(await place.restic(args, { progress: {}, onLine }));
   if (count === 0) throw refusal(`${path} is not in this recovery point`);
+  if (ofDatabase !== undefined)
+    throw refusal(
+      `${ofDatabase} belongs to a database, which single files would corrupt. Restore the PVC with --copy-to or --in-place`,
+    );
   return downloads;
 }
 
-/** A program can set the modification time back, but not the ctime. */
-function isUnchanged(node: unknown, path: string): boolean {
-  const stats = ifAccessible(() => lstatSync(path));
+const timeOf = (node: unknown, field: string): number => Date.parse(textAt(node, field) ?? '');
+
+const hasSizeAndTime = (node: unknown, stats: Stats | undefined): boolean =>
+  stats !== undefined &&
+  Math.floor(stats.mtimeMs) === timeOf(node, 'mtime') &&
+  (!stats.isFile() || stats.size === (numberAt(node, 'size') ?? 0));
+
+/** A program can set the modification time back, but not the ctime. An earlier ctime is that of another file. */
+function isUnchanged(node: unknown, stats: Stats | undefined): boolean {
   if (stats === undefined) return false;
-  const timeOf = (field: string): number => Date.parse(textAt(node, field) ?? '');
   if (textAt(node, 'type') !== 'dir')
-    return Math.floor(stats.mtimeMs) === timeOf('mtime') && Math.floor(stats.ctimeMs) <= timeOf('ctime');
+    return hasSizeAndTime(node, stats) && Math.floor(stats.ctimeMs) === timeOf(node, 'ctime');
   const isOwnerKept = stats.uid === numberAt(node, 'uid') && stats.gid === numberAt(node, 'gid');
   return (
     stats.isDirectory() && isOwnerKept && (stats.mode & 0o777) === ((numberAt(node, 'mode') ?? 0) & 0o777)
   );
 }
+
+/** restic lists a byte that is not UTF-8 as U+FFFD, and only a character class matches that byte again. */
+const patternOf = (path: string): string => literalPattern(path).replaceAll('\uFFFD', '[\uFFFD]');
 
 async function apply(
   { snapshot, paths, bytes }: Download,
@@ -131,7 +161,7 @@ async function apply(
   const folders = { volume, downloaded: join(work.path, DOWNLOADED), replaced: join(work.path, id) };
   const flags = [
     `--target=${join(folders.downloaded, paths === undefined ? '' : FILES)}`,
-    ...(paths ?? []).map((one) => `--include=${one === '/' ? '/*' : literalPattern(one)}`),
+    ...(paths ?? []).map((one) => `--include=${patternOf(one)}`),
   ];
   check(await restic(['restore', snapshot, ...flags, ...RESTORE_FLAGS], { progress: {} }));
   // Otherwise a node crash could leave empty files under the application's names.

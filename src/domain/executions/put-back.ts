@@ -1,12 +1,14 @@
 /** Decides whether files may be put back into a PVC while its application runs. Pure. */
 import { arrayAt } from '../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../api/object.ts';
+import type { DRExecutionSpec } from '../../api/v1alpha1/dr-execution.ts';
 import type { DatabasesSpec } from '../../api/v1alpha1/dr-scenario-databases.ts';
 import { dataMountOf, serversOf } from '../data/databases/data-mount.ts';
 import { locate } from '../data/databases/online-backup.ts';
 import { candidatesIn } from '../data/databases/recognise.ts';
 import { pvcNameFromKey } from '../data/volumes/unprotected.ts';
 import type { PointVolume } from '../objects/point-format/point.ts';
+import { undoRequest } from './pvc-restore.ts';
 
 export interface PutBackFacts {
   readonly path: string;
@@ -36,6 +38,20 @@ export function whyNotPutBack(facts: PutBackFacts): string | undefined {
     : undefined;
 }
 
+/**
+ * Another PVC's undo would copy its files into this one, and remove those that share a name with what it had added.
+ * @param claim the key of the live PVC, which has another namespace than in `spec.objects` after some moves
+ */
+export function mayUndo(
+  { scenario, objects = [], path }: DRExecutionSpec,
+  claim: string,
+  earlier: Parameters<typeof undoRequest>[0],
+): boolean {
+  const wanted = undoRequest(earlier);
+  const isSamePvc = [claim, ...objects].some((key) => wanted?.objects?.includes(key));
+  return wanted?.scenario === scenario && wanted.path === path && isSamePvc;
+}
+
 /** SQLite keeps its journals beside its file, under the same name with a suffix. */
 const overlaps = (path: string, own: string): boolean =>
   [path, own].includes('/') ||
@@ -45,19 +61,27 @@ const overlaps = (path: string, own: string): boolean =>
 /** Below the top directory. A database whose place on the volume is unknown may have all of it. */
 function databasePaths({ claim, users, copy, databases }: PutBackFacts): readonly string[] {
   const key = objectKey(claim);
-  const containers = users.flatMap((pod) => candidatesIn(pod, new Set([key])));
-  const recorded = (copy.databases ?? []).flatMap(({ container, paths }) => {
-    const found = containers.find((one) => one.container === container);
-    return paths.map((path) => found && locate(path, found));
+  // A Pod that has turned the profiles off still runs its server.
+  const pods = users.map((pod) => ({ ...pod, metadata: { ...pod.metadata, annotations: {} } }));
+  const containers = pods.flatMap((pod) => candidatesIn(pod, new Set([key])));
+  const found = (copy.databases ?? []).map((database) => {
+    const alike = containers.filter(({ container }) => container === database.container);
+    const own = alike.filter(({ pod }) => pod === database.pod);
+    // Only the Pods of StatefulSets and operators keep their names.
+    return { ...database, runIn: own.length > 0 ? own : alike };
   });
+  const recorded = found.flatMap(({ paths, runIn }) =>
+    runIn.length === 0 ? undefined : runIn.flatMap((one) => paths.map((path) => locate(path, one))),
+  );
   // The point records no server that was stopped, or that has no profile.
   const others = containers.flatMap((one) =>
-    serversOf(databases).flatMap((profile) => {
-      const mount = dataMountOf(profile, one.spec, one.volumes, false);
+    serversOf(databases).flatMap((server) => {
+      if (found.some(({ profile, runIn }) => profile === server.name && runIn.includes(one))) return [];
+      const mount = dataMountOf(server, one.spec, one.volumes, false);
       return typeof mount === 'object' && mount.claim === key ? [locate(mount.path, one)] : [];
     }),
   );
-  const places = (recorded.length > 0 ? recorded : others).map((place) => place ?? { claim: key, path: '' });
+  const places = [...recorded, ...others].map((place) => place ?? { claim: key, path: '' });
   const paths = places.flatMap((place) => (place.claim === key ? place.path : []));
   return [...paths, ...(copy.restic?.overlay?.paths ?? [])];
 }

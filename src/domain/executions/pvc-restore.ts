@@ -140,7 +140,7 @@ export function inPlaceConsequences(
   const pvcs = objects.map(pvcNameFromKey);
   if (path !== undefined)
     return [
-      `the files that ${undo} replaced at ${path} in ${pvcs.join()} return, and those that it added are removed`,
+      `the files that ${undo} replaced at ${path} in ${pvcs.join()} return, and those that it added are removed, even if they have changed since`,
       'other files stay, no Pod is stopped, and this can be undone too',
     ];
   const excluded = (status.volumes ?? [])

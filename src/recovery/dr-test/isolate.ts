@@ -5,12 +5,7 @@
 
 import type { Fields } from '../../api/fields.ts';
 import type { EgressEntry } from '../../api/v1alpha1/dr-scenario-verification.ts';
-import {
-  API_SERVICE,
-  type EgressFacts,
-  egressRule,
-  hostsOf,
-} from '../../domain/executions/dr-test/allowed-egress.ts';
+import { type EgressFacts, egressRule, hostsOf } from '../../domain/executions/dr-test/allowed-egress.ts';
 import { dnsAliases, helperNamespace } from '../../domain/executions/dr-test/isolation-helper.ts';
 import type { JointNetwork } from '../../domain/executions/dr-test/joint-network.ts';
 import {
@@ -26,6 +21,7 @@ import {
   destinationOf,
   toReachFromTest,
 } from '../../domain/records/access/grant.ts';
+import { API_SERVICE } from '../../domain/records/scenario/test-namespace.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { grantOf } from '../../system/kube/confined-cluster.ts';
 import { apiServers } from '../../system/kube/endpoint-slices.ts';

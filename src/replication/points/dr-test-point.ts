@@ -12,7 +12,6 @@ import { renamedKey } from '../../domain/data/transforms/namespaces.ts';
 import { namespacesOf } from '../../domain/data/transforms/test-namespaces.ts';
 import { reduceManifest } from '../../domain/data/transforms/transform-manifest.ts';
 import { isCopied } from '../../domain/data/volumes/storage.ts';
-import { API_SERVICE } from '../../domain/executions/dr-test/allowed-egress.ts';
 import { bindingWithOwnRole } from '../../domain/executions/dr-test/api-clients.ts';
 import { type Isolated, isolated } from '../../domain/executions/dr-test/isolate-object.ts';
 import { canGuard, guarded } from '../../domain/executions/dr-test/isolation-guard.ts';
@@ -31,7 +30,7 @@ import {
 import { isSystemPermission, KUBE_SYSTEM } from '../../domain/graph/selection/cluster-supplied.ts';
 import { podTemplatesOf } from '../../domain/objects/pod-template.ts';
 import type { PointManifest, PointVolume } from '../../domain/objects/point-format/point.ts';
-import { type DrTest } from '../../domain/records/scenario/test-namespace.ts';
+import { API_SERVICE, type DrTest } from '../../domain/records/scenario/test-namespace.ts';
 import { callsOfPoint } from '../../domain/views/region/calls.ts';
 import type { OpenPoint, TransformedPoint } from '../engine.ts';
 import { compiledTransforms, transformedPoint } from './transformed-point.ts';

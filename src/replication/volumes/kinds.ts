@@ -228,3 +228,5 @@ export function recordedRepository(
 
 /** On a second PersistentVolume for existing storage. The chart lets the operator delete only these. */
 export const ALIAS_LABEL = 'antipode.dev/alias';
+/** On the objects with the purpose `staging` that write to the application's own volume instead of a new one. */
+export const LIVE_LABEL = 'antipode.dev/live';

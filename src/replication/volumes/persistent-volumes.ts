@@ -10,7 +10,7 @@ import { MOVER_NAMESPACE } from '../../domain/objects/own-names.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { getOne, listOf, patchOne } from '../../system/kube/requests.ts';
 import { PERSISTENT_VOLUMES, STORAGE_CLASSES } from '../../system/kube/resource-types.ts';
-import { ALIAS_LABEL, ATTACHMENT, volumeNameOf } from './kinds.ts';
+import { ALIAS_LABEL, ATTACHMENT, LIVE_LABEL, volumeNameOf } from './kinds.ts';
 
 /** On a staging PVC: the UID of the volume that was provisioned for its predecessor, and that a hand-over gave back. */
 export const TAKEN_BACK_ANNOTATION = 'antipode.dev/taken-back';
@@ -107,7 +107,7 @@ export async function findAttachedAliases(
   // The aliases of a staging volume have fixed names, and its hand-over waits for their detachment instead.
   const wasAttached = ({ metadata: { labels = {}, finalizers = [] } }: KubeObject): boolean =>
     labels[ALIAS_LABEL] !== undefined &&
-    labels[PURPOSE_LABEL] !== 'staging' &&
+    (labels[PURPOSE_LABEL] !== 'staging' || labels[LIVE_LABEL] !== undefined) &&
     finalizers.some((name) => name.startsWith('external-attacher/'));
   const attachments = objects.some(wasAttached) ? await listOf(region, ATTACHMENT, {}, signal) : [];
   return (one) => wasAttached(one) && nodesAttaching(one.metadata.name, attachments).length > 0;

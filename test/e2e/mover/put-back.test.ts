@@ -105,6 +105,79 @@ test('more files than one download takes all return, and are all removed by an u
   expect(fs.readdirSync(join(volume, 'many'))).toEqual([]);
 });
 
+/** Copies the volume after a script, and returns a function that puts a path of that copy back. */
+async function copiedAfter(script: string) {
+  shell(script);
+  const copy = await start({ kind: 'Backup', point: 'q', owner: 'u', endedHosts: [] }).result();
+  return (path: string) => start(operationOf('a', path, copy)).result();
+}
+
+test('an older file with the same modification time is replaced', async () => {
+  const restore = await copiedAfter(
+    'mkdir v1 app; echo 1 > v1/main; touch -d @1 v1/*; sleep 0.1; echo 2 > app/main; touch -d @1 app/*',
+  );
+  shell('rm -r app; mv v1 app');
+
+  expect(await restore('/app')).toEqual(CHANGED);
+  expect(shell('cat app/main')).toBe('2\n');
+});
+
+test("a file that only the kubelet's chmod has touched stays, so its writer loses nothing", async () => {
+  shell('chmod -R u+r photos');
+  const file = fs.openSync(join(volume, 'photos/2026/1.jpg'), 'a');
+
+  await putBack('/photos');
+  fs.writeSync(file, 'appended');
+  fs.closeSync(file);
+
+  expect(shell('tail -c 8 photos/2026/1.jpg')).toBe('appended');
+});
+
+test('a name with a replacement character returns without the other files of its folder', async () => {
+  const restore = await copiedAfter('mkdir d; cd d; touch a caf\uFFFD z');
+  shell('rm d/a d/caf*');
+
+  expect(await restore('/d/caf\uFFFD')).toEqual(CHANGED);
+  expect(fs.readdirSync(join(volume, 'd'))).toEqual(['caf\uFFFD', 'z']);
+});
+
+test('the files of a database that no profile has found are refused', async () => {
+  const restore = await copiedAfter(String.raw`mkdir -p pg/base app; touch pg/PG_VERSION pg/base/1 app/logo
+    printf 'SQLite format 3\0' | tee app/state app/gone app/upload; touch app/state-wal`);
+  shell('echo new | tee -a pg/base/1 app/state app/gone-wal; rm app/{state-wal,gone,upload,logo}');
+  const live = listTree(volume);
+
+  for (const path of ['/pg', '/pg/base/1', '/app', '/app/state', '/app/state-wal', '/app/gone'])
+    expect(await restore(path), path).toMatchObject({ reason: 'PathUnusable' });
+  expect(listTree(volume)).toBe(live);
+  for (const path of ['/app/logo', '/app/upload']) expect(await restore(path)).toEqual(CHANGED);
+});
+
+test('nothing is replaced while the repository lacks data that the undo would rely on', async () => {
+  const packs = () => shell(`find ${repository}/data -type f`).split('\n');
+  const before = packs();
+  await copiedAfter('echo changed > run');
+  for (const pack of packs().filter((one) => !before.includes(one))) fs.rmSync(pack);
+
+  expect(await putBack('/run')).toMatchObject({ reason: 'RepositoryDamaged' });
+  expect(shell('cat run')).toBe('changed\n');
+});
+
+test('an undo refuses a path outside the volume in a list that the application has written', async () => {
+  const outside = fresh();
+  const list = '.antipode-restore/x0000000/added';
+  shell(`mkdir -p $(dirname ${list}); printf '/../%s\\0' $(basename ${outside}) > ${list}`);
+
+  expect(await undo('b', 'x', '/')).toMatchObject({ reason: 'PathUnusable' });
+  expect(fs.existsSync(outside)).toBe(true);
+});
+
+test('a loop of links is refused', async () => {
+  shell('rm -r photos; ln -s photos photos');
+
+  expect(await putBack('/photos/2026/1.jpg')).toMatchObject({ reason: 'PathUnusable' });
+});
+
 test('a link in the live volume is never followed', async () => {
   const outside = fresh();
   shell(`rm -r photos; ln -s ${outside} photos; ln -s ${outside} .antipode-restore; touch ${outside}/new`);

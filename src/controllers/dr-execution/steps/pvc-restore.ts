@@ -8,7 +8,6 @@ import { textAt } from '../../../api/fields.ts';
 import { controllerOf, type KubeObject, objectKey, parseRefKey } from '../../../api/object.ts';
 import { COPY_LABEL } from '../../../api/ownership.ts';
 import { drExecutionKind } from '../../../api/v1alpha1/dr-execution.ts';
-import { storedExecution } from '../../../api/v1alpha1/stored.ts';
 import { counted, firstFew } from '../../../domain/base/first-few.ts';
 import { CLUSTER_LABEL } from '../../../domain/data/cloudnative-pg/cluster.ts';
 import { handOverWarnings } from '../../../domain/data/mover/fill-journal.ts';
@@ -20,7 +19,7 @@ import { podsUsingPvc } from '../../../domain/data/volumes/pvc-users.ts';
 import { holdsBackPods } from '../../../domain/data/workloads/joint-start.ts';
 import { belongsTo } from '../../../domain/executions/fencing/pod-membership.ts';
 import { describeLacking } from '../../../domain/executions/protection/permissions.ts';
-import { whyNotPutBack } from '../../../domain/executions/put-back.ts';
+import { mayUndo, whyNotPutBack } from '../../../domain/executions/put-back.ts';
 import { excludedPathWarnings, restoredPvcKeys } from '../../../domain/executions/pvc-restore.ts';
 import { MOVER_NAMESPACE } from '../../../domain/objects/own-names.ts';
 import { conditionOf } from '../../../domain/objects/status.ts';
@@ -61,6 +60,7 @@ import type { Cluster } from '../../../system/kube/cluster.ts';
 import { keyText } from '../../../system/kube/controller/reconciler.ts';
 import { listIn, listOf, patchOne } from '../../../system/kube/requests.ts';
 import { PERSISTENT_VOLUMES, PODS, PVCS, STATEFUL_SETS } from '../../../system/kube/resource-types.ts';
+import { executionView } from '../../executions.ts';
 import { resourceOf } from '../../resources.ts';
 import { inRegion, type RestoreContext } from './in-region.ts';
 import { checkSwap } from './restore-preflight.ts';
@@ -288,10 +288,11 @@ async function putBackRequest(
   if (undo === undefined)
     return { ...request, operation: { ...operation, source: { snapshot: restic.snapshot } } };
   const object = await deps.objective.get(resourceOf(drExecutionKind), { namespace, name: undo }, signal);
-  const earlier = object && storedExecution(object);
-  if (earlier?.spec?.path !== path) return `spec.undo must name a DRExecution that has put ${path} back`;
-  const source = { undo: drTestId(earlier.metadata.uid ?? '') };
-  const keptIn = earlier.status?.steps?.find(({ kind }) => kind === 'PutBack')?.token;
+  const [earlier] = object === undefined ? [] : executionView(object);
+  if (earlier === undefined || !mayUndo(spec, objectKey(claim), earlier))
+    return `spec.undo must name a DRExecution of ${spec.scenario} that has put ${path} back into this PVC`;
+  const source = { undo: drTestId(object?.metadata.uid ?? '') };
+  const keptIn = earlier.status.steps?.find(({ kind }) => kind === 'PutBack')?.token;
   return { ...request, keptIn, operation: { ...operation, source } };
 }
 

@@ -18,6 +18,7 @@ import {
   reversalOf,
   transformsOfHistory,
 } from '../../records/scenario/reverse-replication.ts';
+import { API_SERVICE } from '../../records/scenario/test-namespace.ts';
 import { type Executed, placementAfter } from '../fencing/placement.ts';
 import { describeAttempt } from '../fencing/state.ts';
 import { outageIn } from '../health/observed-outage.ts';
@@ -220,9 +221,19 @@ export function admissionCaseOf(
   // A database is opened away from production, unless there is no other cluster.
   const isLocal =
     opensDatabase(asked) && (facts.recovery.isAbsent === true || facts.recovery.verdict === 'Failed');
-  const placed = asked.kind === 'Restore' || isLocal ? inRegion(spec, scenario, choice) : spec;
+  const located = asked.kind === 'Restore' || isLocal ? inRegion(spec, scenario, choice) : spec;
+  const isBesideProduction = opensDatabase(asked) && located.recovery.region === scenario.activeRegion;
+  const placed = isLocal || isBesideProduction ? fullyIsolated(located, facts) : located;
   const isLatest = !isNamed && choice !== resumed;
   return { ...facts, asked, scenario, spec, placed, isResuming, unfinished, choice, isLatest };
+}
+
+/** The exceptions were granted for a standby region. Beside production, the same names lead to the real Services. */
+function fullyIsolated(spec: DRScenarioSpec, { recovery }: AdmissionFacts): DRScenarioSpec {
+  const allowEgress = spec.verification.allowEgress?.filter(({ service }) => service === API_SERVICE);
+  // Without a standby, this consent is the only way to open a database in a cluster that enforces no policies.
+  const withoutIsolation = spec.verification.withoutIsolation && recovery.isAbsent === true;
+  return { ...spec, verification: { ...spec.verification, withoutIsolation, allowEgress } };
 }
 
 /** PVCs that were destroyed at different times each have their own last good point. */

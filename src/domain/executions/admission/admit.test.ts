@@ -49,6 +49,28 @@ describe('admit', () => {
     expect(admit(facts({ scenario }))).toMatchObject({ kind: 'admitted', point: { name: 'p1' } });
   });
 
+  test('a database that is opened beside production gets none of the exceptions of a DR test', () => {
+    const api = { service: 'default/kubernetes', port: 443 };
+    const allowEgress = [api, { service: 'queue/broker', port: 5672 }];
+    const verification = { ...spec.verification, withoutIsolation: true, allowEgress };
+    const open = facts({
+      spec: { ...facts().spec, kind: 'Test', objects: ['PersistentVolumeClaim/shop/db'], keepFor: '4h' },
+      scenario: withSpec({ ...spec, verification }),
+      source: facts().recovery,
+    });
+
+    expect(admit(open)).toMatchObject({ spec: { recovery: { region: 'eu-north' }, verification } });
+    expect(admit({ ...open, recovery: facts().source })).toMatchObject({
+      spec: {
+        recovery: { region: 'eu-west' },
+        verification: { withoutIsolation: false, allowEgress: [api] },
+      },
+    });
+    expect(admit({ ...open, recovery: { ...facts().recovery, isAbsent: true } })).toMatchObject({
+      spec: { verification: { withoutIsolation: true, allowEgress: [api] } },
+    });
+  });
+
   describe('after a partial failover', () => {
     const plan = {
       scenarioUid: 'uid-1',

@@ -1,4 +1,5 @@
 /** Translates the entries of `verification.allowEgress` into NetworkPolicy rules. Pure. */
+
 import { z } from 'zod';
 import { arrayAt, at, type Fields, parseJson, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
@@ -6,10 +7,9 @@ import type { EgressEntry } from '../../../api/v1alpha1/dr-scenario-verification
 import { addressPeer } from '../../objects/address-peer.ts';
 import { labelsAt } from '../../objects/labels.ts';
 import { destinationOf } from '../../records/access/grant.ts';
+import { API_SERVICE } from '../../records/scenario/test-namespace.ts';
 import { RESOLVE_HOSTS_PROGRAM } from './embedded-programs.ts';
 import { byName } from './network-policies.ts';
-
-export const API_SERVICE = 'default/kubernetes';
 
 export const hostsOf = (entries: readonly EgressEntry[]): readonly string[] => [
   ...new Set(entries.flatMap(({ host }) => host ?? [])),

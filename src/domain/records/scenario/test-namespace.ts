@@ -26,3 +26,6 @@ export function sourceNamespaceOf(
     )
   );
 }
+
+/** The entry of `verification.allowEgress` that stands for the API server. */
+export const API_SERVICE = 'default/kubernetes';

@@ -11,7 +11,7 @@ import type { Observation } from '../../../domain/records/journal/reducer.ts';
 import { listOf } from '../../../system/kube/requests.ts';
 import { PODS } from '../../../system/kube/resource-types.ts';
 import type { PutBackRequest } from '../../volume-requests.ts';
-import { MOVER_LABEL, type PointOwner } from '../kinds.ts';
+import { LIVE_LABEL, MOVER_LABEL, type PointOwner } from '../kinds.ts';
 import { volumeOfClaim } from '../persistent-volumes.ts';
 import { followPod, whyNotStarted } from '../task-pods.ts';
 import { type MoverAccess, type MoverDeps, moverAccess } from './access.ts';
@@ -81,7 +81,8 @@ async function start(
   if (typeof placement === 'string') return { kind: 'failed', message: placement };
   const name = uniqueName(mover, id);
   // The cleanup of a restore removes the objects with this purpose, however it ends.
-  const marks = moverMarks(creator, 'staging', request.point, runKey(request));
+  const { labels, annotations } = moverMarks(creator, 'staging', request.point, runKey(request));
+  const marks = { labels: { ...labels, [LIVE_LABEL]: 'true' }, annotations };
   await createAlias(volume, { region, name, marks }, mover.clock, signal);
   // SELinux nodes relabel a writable volume, and a container with a random level can only use files without categories.
   const seLinuxLevel = placement.seLinuxLevel ?? 's0';

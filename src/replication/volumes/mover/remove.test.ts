@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { memoryCluster } from '../../../../test/support/memory-cluster.ts';
 import { PURPOSE_LABEL } from '../../../api/ownership.ts';
-import { ALIAS_LABEL } from '../kinds.ts';
+import { ALIAS_LABEL, LIVE_LABEL } from '../kinds.ts';
 import { findAttachedAliases, isProvisionedFor } from '../persistent-volumes.ts';
 
 const volume = (name: string, labels: Record<string, string>) => ({
@@ -17,9 +17,10 @@ test('an alias is kept while a node has it attached, unless it is of a staging v
     volume('attached', alias),
     volume('detached', alias),
     volume('staging', { ...alias, [PURPOSE_LABEL]: 'staging' }),
+    volume('put-back', { ...alias, [PURPOSE_LABEL]: 'staging', [LIVE_LABEL]: 'true' }),
     volume('no-alias', {}),
   ];
-  for (const name of ['attached', 'staging', 'no-alias'])
+  for (const name of ['attached', 'staging', 'put-back', 'no-alias'])
     memory.put({
       apiVersion: 'storage.k8s.io/v1',
       kind: 'VolumeAttachment',
@@ -27,7 +28,7 @@ test('an alias is kept while a node has it attached, unless it is of a staging v
       spec: { nodeName: 'a', source: { persistentVolumeName: name } },
     });
   const isAttached = await findAttachedAliases(volumes, memory.cluster, new AbortController().signal);
-  expect(volumes.filter(isAttached).map(({ metadata }) => metadata.name)).toEqual(['attached']);
+  expect(volumes.filter(isAttached).map(({ metadata }) => metadata.name)).toEqual(['attached', 'put-back']);
 });
 
 test.for([
