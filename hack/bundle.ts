@@ -72,6 +72,10 @@ const rewriting = (rewrite: (source: string) => string): Plugin => ({
 const withoutUnusedZod = (source: string): string =>
   source.replace("import { z } from 'zod'", "import * as z from 'zod'");
 
+/** The descriptions of the API's fields are for the CRDs and the reference. The console shows none. */
+const withoutDescriptions = (source: string): string =>
+  source.replaceAll(/\.describe\(\s*(?:'(?:[^'\\\n]|\\.)*'|"(?:[^"\\\n]|\\.)*"),?\s*\)/g, '');
+
 /**
  * The compile cache halves the time that the CLI takes to start. Node's default folder for it is shared with other
  * users, and its code runs with the user's cluster credentials.
@@ -219,7 +223,7 @@ export async function bundleConsole(outdir: string): Promise<Pick<Metafile, 'inp
     inject: ['console/jitless.ts'],
     jsx: 'automatic',
     jsxImportSource: 'preact',
-    plugins: [rewriting(withoutUnusedZod)],
+    plugins: [rewriting((source) => withoutDescriptions(withoutUnusedZod(source)))],
   });
   // The layout worker is loaded on demand, when the first graph is drawn.
   const layout = await build({
