@@ -67,7 +67,7 @@ test('first captures cost no protected scenario its RPO, and all of them run', a
       }
     });
     const loop = { name: 'captures', queue, workers: 8, log: silent, clock, observer };
-    const workers = runController({ ...loop, reconcile: captures.reconcile }, stop.signal);
+    const workers = runController({ ...loop, reconcile: captures.reconcile.bind(captures) }, stop.signal);
 
     await clock.advance(minutes(60));
 
