@@ -132,6 +132,7 @@ async function expectPlannedMove(command: string, target: Cluster): Promise<void
 beforeAll(async () => {
   if (remaining.size === 0) throw new Error('Set OPERATORS to a folder with a manifest such as redis.yaml.');
   site = await makeSite('apart');
+  await bash('hack/kind/share-cpu.sh');
   [uninstalled] = await Promise.all([
     forEach((_, name) => essential(name, bash(`hack/kind/operators/up.sh ${name}`))),
     site.follow('quick-start', '1'),
