@@ -169,9 +169,9 @@ test('a webhook that a fence made fail open does not differ from its original', 
     metadata: { name: 'issuer', annotations },
     webhooks: [{ name: 'check', failurePolicy }],
   });
+  const parked = guard('Ignore', { 'antipode.dev/parked': 'check' });
 
-  expect(
-    differenceOf(guard('Ignore', { 'antipode.dev/parked': 'check' }), guard('Fail', {})),
-  ).toBeUndefined();
+  expect(differenceOf(parked, guard('Fail', {}))).toBeUndefined();
+  expect(differenceOf(guard('Fail', {}), parked)).toBeUndefined();
   expect(differenceOf(guard('Ignore', {}), guard('Fail', {}))).toContain('failurePolicy');
 });

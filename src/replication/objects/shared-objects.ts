@@ -103,8 +103,8 @@ export const contentDifferences = (captured: KubeObject, existing: KubeObject): 
   differingFields(comparableContent(captured), comparableContent(existing));
 
 function differingText(captured: KubeObject, existing: KubeObject): string | undefined {
-  // A final capture has the webhooks that its fence made fail open.
-  const isParked = captured.metadata.annotations?.[PARKED_ANNOTATION] !== undefined;
+  // A fence makes webhooks fail open: those in its final capture, and those that a failback finds in the target.
+  const isParked = [captured, existing].some((one) => PARKED_ANNOTATION in (one.metadata.annotations ?? {}));
   const fields = contentDifferences(captured, existing).filter(
     (field) => !(isParked && field.endsWith('.failurePolicy')),
   );
