@@ -21,3 +21,8 @@ for manifest in "$operator" "$application"; do
     sleep 10
   done
 done
+# This operator looks for each CRD once, and kubectl does not wait for them before it creates the Deployment.
+if [ "$1" = prometheus ]; then
+  k eu-west wait --for=condition=Established --timeout=2m crd --all >/dev/null
+  k eu-west -n monitoring delete pod -l app.kubernetes.io/name=prometheus-operator
+fi
