@@ -106,7 +106,8 @@ async function lostIn(cluster: Cluster, application: Application): Promise<numbe
   const earlier = counted.get(application) ?? new Set();
   const lost = acknowledged.filter((record) => !kept.has(record) && !earlier.has(record));
   counted.set(application, new Set([...earlier, ...lost]));
-  console.log(application.namespaces[0], { acknowledged: acknowledged.length, lost: lost.length });
+  const counts = { acknowledged: acknowledged.length, lost: lost.length };
+  console.log(application.namespaces[0], counts, lost.length === 0 ? '' : [lost[0], lost.at(-1)]);
   return lost;
 }
 
@@ -218,8 +219,9 @@ test('a failover loses no more than it reports', { timeout }, async () => {
     const { achievedRpoMillis } = (await newest('Failover', application.namespaces[0])).report;
     const late = lost.filter((record) => record > killed);
     expect.soft(late, `${name}: records lost after the kill`).toEqual([]);
+    // The kill returns up to a second after the last acknowledged write.
     expect
-      .soft(killed - Math.min(killed, ...lost), `${name}: actual loss`)
+      .soft(Math.max(...lost) - Math.min(...lost), `${name}: actual loss`)
       .toBeLessThanOrEqual(achievedRpoMillis + (application.unsavedMillis ?? 0));
     expect.soft(await podsIn(recovery, application), `${name}: Pods`).toEqual(pods);
   });
