@@ -1,5 +1,6 @@
 /** Deletes a file, a table and a ConfigMap of the running shop, and brings each back by following the manual. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { bash } from '../../hack/kind/bash.ts';
 import { shopWith } from '../../hack/kind/follow.ts';
 import { sql } from '../../hack/kind/orders.ts';
 import { makeSite, type Site } from './site.ts';
@@ -30,6 +31,7 @@ const follow = (heading: string, change = (text: string) => text) =>
 
 beforeAll(async () => {
   site = await makeSite('apart');
+  await bash('hack/kind/local-path.sh');
   await site.run(`${UPLOADS} | ${WEST} apply -f -
     ${WEST} create configmap settings --from-literal=LOG_LEVEL=info
     ${WEST} rollout status deployment/uploads --timeout=5m`);
@@ -46,7 +48,7 @@ beforeAll(async () => {
   [invoice, pods] = [await inUploads(INVOICE), await podsOfShop()];
 
   await inUploads('rm invoices/42.pdf; echo later > invoices/43.pdf');
-  await query("DROP TABLE coupons; INSERT INTO orders (item) VALUES ('later')");
+  await query("DROP TABLE coupons; INSERT INTO orders (item) VALUES ('after the mistake')");
   await site.run(`${WEST} delete configmap settings; ${WEST} create configmap later`);
 }, 3_600_000);
 afterAll(() => site?.remove(), 300_000);
@@ -81,7 +83,7 @@ test('a dropped table comes back from a database that runs alone', { timeout }, 
 
   expect(running.match(new RegExp(`^drill-${id}-shop.*`, 'gm'))).toEqual([expect.stringContaining('/db ')]);
   expect(await query('SELECT count(*) FROM coupons')).toEqual(['1000']);
-  expect(await query("SELECT count(*) FROM orders WHERE item = 'later'")).toEqual(['1']);
+  expect(await query("SELECT count(*) FROM orders WHERE item = 'after the mistake'")).toEqual(['1']);
 });
 
 test('a ConfigMap comes back, and no restore has restarted a Pod', { timeout }, async () => {
