@@ -63,7 +63,7 @@ export function App() {
   });
   return (
     <>
-      <a class="skip" href="#main" onClick={skipToContent}>
+      <a class="skip-link" href="#main" onClick={skipToContent}>
         Skip to content
       </a>
       <header class="top">

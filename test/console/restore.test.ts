@@ -249,3 +249,12 @@ describe('a mass deletion that awaits confirmation', () => {
     expect(await started()).toMatchObject({ kind: 'Failover', recoveryPoint: POINT });
   });
 });
+
+it('shows on the screen that a restore was refused', async () => {
+  const status = { phase: 'Refused', message: 'another one is running' } as const;
+  const spec = drExecutionSpec.parse({ ...RESTORE, objects: ['ConfigMap/shop/settings'] });
+  await open('#/execution/dr/shop-refused');
+  cluster.put('drexecutions', execution('shop-refused', spec, status, ago(10)));
+
+  expect((await page.getByText('Restore refused').first().boundingBox())?.x).toBeGreaterThan(0);
+});
