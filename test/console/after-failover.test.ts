@@ -162,11 +162,11 @@ describe('the signed report', () => {
     expect(await problemsOnAllScreens(page, `report-${status}`)).toEqual([]);
   });
 
-  it('of an earlier release is only in the store', async () => {
+  it('that was not published is only in the store', async () => {
     const page = await open(`#/execution/dr/${FAILOVER}`);
 
     expect(await page.locator('#report').innerText()).toMatch(
-      /earlier release.*antipode\/reports\/dr\.shop\//,
+      /was not published.*antipode\/reports\/dr\.shop\//,
     );
     expect(await page.getByRole('button', { name: 'Download' }).count()).toBe(0);
   });
