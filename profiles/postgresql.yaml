@@ -136,6 +136,11 @@ backup: |
     # The WAL continues a base only with the same slot and role, and on the same timeline.
     identify() {
       has_slot
+      # A slot does not notice that pg_archivecleanup has deleted its WAL, which begins with the oldest segment.
+      ask "SELECT concat_ws(' ', restart_lsn - '0/0', pg_size_bytes(current_setting('wal_segment_size'))) $slot"
+      set -- $reply
+      set -- "$wal"/????????$(printf %08X%08X $(($1 >> 32)) $((($1 & 0xFFFFFFFF) / $2)))
+      [ -e "$1" ] || fail "the WAL that the backup needs was deleted from $wal"
       ask "SELECT concat_ws(',', active_pid, restart_lsn, pg_is_in_recovery()) $slot"
       current=$reply,$(ls "$wal/" | grep '\.history$' | tail -n 1)
     }
@@ -175,14 +180,17 @@ backup: |
   # An operator that was cut off may have left its session.
   ask "SELECT pg_terminate_backend(active_pid), pg_sleep(1) $slot"
   ask "SELECT pg_backend_pid() FROM pg_create_physical_replication_slot('antipode_backup', true, true)"
-  holder=$reply idle=0
+  holder=$reply idle=0 was_used=false
   keeps_wal() {
     has_slot
     # Between captures it keeps no more than a crash may have to replay anyway, and not for an operator that is gone.
+    # It also gives up the last free slot, without which no replica can be cloned.
     ask "SELECT CASE WHEN EXISTS (SELECT FROM pg_stat_activity WHERE application_name = 'antipode-copy') THEN 0
+      WHEN $was_used AND (SELECT count(*) FROM pg_replication_slots) >= current_setting('max_replication_slots')::int THEN 1200
       WHEN $position - '$first'::pg_lsn > pg_size_bytes(current_setting('max_wal_size')) THEN 1200 ELSE $idle + 1 END"
     idle=$reply
-    [ "$idle" -lt 1200 ] || fail 'the WAL has exceeded max_wal_size, or no copy has needed it for 20 minutes'
+    [ "$idle" != 0 ] || was_used=true
+    [ "$idle" -lt 1200 ] || fail 'the WAL has exceeded max_wal_size, no replication slot is free, or no copy has needed it for 20 minutes'
     has_room && return
     printf '%s\n' "$full" >&2
     # Only a checkpoint frees the space.
@@ -223,7 +231,11 @@ health: |
     echo 'role primary'
     # Recovery accepts a WAL that ends early. A flush can stop at a page boundary, inside a record that is never replayed.
     data_directory
-    if end=$(grep -sxE '[0-9A-F]{1,8}/[0-9A-F]{1,8}' "$data/antipode_wal_end"); then
+    # A point-in-time recovery of the copy ends early on purpose, and its timeline's history names its target.
+    has_target() {
+      find "$data/pg_wal/" -name '*.history' -newer "$data/antipode_wal_end" -exec tail -n 1 {} ';' | grep -qv 'no recovery target'
+    }
+    if end=$(grep -sxE '[0-9A-F]{1,8}/[0-9A-F]{1,8}' "$data/antipode_wal_end") && ! has_target; then
       reached=$(sql -c "SELECT '$end' <= coalesce(CASE WHEN ('$end'::pg_lsn - '0/0') % current_setting('wal_block_size')::int > 0
         THEN pg_last_wal_replay_lsn() END, pg_current_wal_lsn())")
       [ "$reached" = t ] ||

@@ -177,3 +177,61 @@ test('a standby adds only the WAL until it is promoted, and its copy follows tha
   await replica.run(psql('SELECT pg_promote()'));
   expect((await series.capture()).hasNewBase).toEqual([false, true]);
 });
+
+test('WAL that an administrator deletes behind the slot gets a new base', async () => {
+  await using site = await Site.create();
+  const db = await site.start({ ...server(), shell: 'busybox' });
+  await db.run(psql(ROWS));
+  using series = new PointSeries([db]);
+  await series.capture();
+  await db.run(psql(CHURN));
+  const needed = await db.run(psql('SELECT redo_wal_file FROM pg_control_checkpoint()'));
+  await db.run(`pg_archivecleanup /data/pg/pg_wal ${needed}`);
+
+  const { hasNewBase, copies } = await series.capture();
+
+  expect(hasNewBase).toEqual([true]);
+  const restored = await site.start({ ...server({ name: 'db-1' }), volumes: copies[0] });
+  expect(await restored.run(SUM)).toBe('15000');
+});
+
+test('a mass deletion gets a new base, so that the first point with the loss shows it', async () => {
+  await using site = await Site.create();
+  const db = await site.start(server());
+  await db.run(psql('CREATE DATABASE shop'));
+  using series = new PointSeries([db]);
+  const before = await series.capture();
+  await db.run(psql('DROP DATABASE shop'));
+
+  const after = await series.capture();
+
+  expect(after.restic.sample?.files).toBeLessThan(0.9 * (before.restic.sample?.files ?? 0));
+});
+
+test('between captures the last free slot is left to the replicas', async () => {
+  await using site = await Site.create();
+  const db = await site.start(server({ flags: '-c max_replication_slots=1' }));
+  using series = new PointSeries([db]);
+
+  await series.capture();
+
+  await db.until(NO_SLOT, 10);
+  expect((await series.capture()).hasNewBase).toEqual([true]);
+});
+
+test('a copy that its user recovers to an earlier moment is healthy', async () => {
+  await using site = await Site.create();
+  const db = await site.start(server());
+  await db.run(psql(ROWS));
+  using series = new PointSeries([db]);
+  await series.capture();
+  await db.run(psql(`SELECT pg_create_restore_point('before'); ${CHURN}`));
+  const volumes = cloned(site, (await series.capture()).copies[0]);
+  writeFileSync(`${volumes['/data']}/pg/recovery.signal`, '');
+  const flags = '-c restore_command=false -c recovery_target_name=before -c recovery_target_action=promote';
+
+  const restored = await site.start({ ...server({ name: 'db-1', flags }), volumes });
+
+  await restored.until(`[ "$(${psql('SELECT pg_is_in_recovery()')}\n)" = f ]`);
+  expect([await restored.run(SUM), await isHealthy(restored)]).toEqual(['0', true]);
+});
