@@ -1,4 +1,5 @@
 /** Runs one sequence in a new world: the setup, the steps, and the checks that follow the end of all faults. */
+import { textAt } from '../../../src/api/fields.ts';
 import type { Outcome } from '../actions/action.ts';
 import { APPLICATION_ACTIONS, deployApplication } from '../actions/applications.ts';
 import { ACTIONS } from '../actions/catalogue.ts';
@@ -129,6 +130,12 @@ const DIRECTIVES: Readonly<Record<string, Directive>> = {
         ({ kind, phase }) => (kind === 'Clear' || kind === 'Restore') && phase === 'Running',
       ) === true;
     await world.until(150, () => executions(world).some(isRestoring), 0.05);
+  },
+  /** A move has started the application in the second region, and has not ended. */
+  'until-moved': async (world, [application = '']) => {
+    const { api } = world.regions[1];
+    const isRunning = (pod: unknown): boolean => textAt(pod, 'status', 'phase') === 'Running';
+    await world.until(150, () => api.all('Pod', application).some(isRunning), 0.05);
   },
   /** The clients of `login` are held in the second region, and its members have begun to start. */
   'until-joining': async (world) => {
