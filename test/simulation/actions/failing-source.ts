@@ -62,6 +62,9 @@ export const FAILING_SOURCE_ACTIONS: Actions = {
           for (const binding of api.all('ValidatingAdmissionPolicyBinding')) api.remove(binding);
           // The operator must not write the fence again before the ReplicaSet has created a Pod.
           world.faults.begin('slow west', 3);
+          await world.until(10, () => api.all('Pod', application).length > 0, 0.05);
+          if (api.all('Pod', application).length === 0)
+            throw new Error('no Pod has passed the fence: adapt the steps');
           await world.until(120, () => movesOf(world, application).length === 0);
           const isLossless = executions(world).some(({ status }) => status?.report?.lossless === true);
           world.judge('loss-understated', isLossless && 'a Pod ran in the source after the final capture');
