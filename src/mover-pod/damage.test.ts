@@ -17,6 +17,12 @@ test.for(['The specified key does not exist.', "storage: object doesn't exist", 
   },
 );
 
+test('a pack that was overwritten with zeros is damage', () => {
+  const error = 'decrypting blob <tree/de1849bb> from pack 34ab4bea failed: nonce is invalid';
+
+  expect(damageIn(error)?.reason).toBe('RepositoryDamaged');
+});
+
 test.for([
   'Fatal: config or key 0a1b2c3d is damaged: ciphertext verification failed',
   'Fatal: config cannot be loaded: invalid data in config file, too short',

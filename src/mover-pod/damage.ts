@@ -6,7 +6,7 @@ const LOST =
 const DAMAGED: readonly RegExp[] = [
   /pack \w+: (does not exist|unexpected file size)/,
   /<data\/\w+>.*(does not exist|doesn't exist|no such file|BlobNotFound|too short|InvalidRange|not satisfiable)/s,
-  /ciphertext verification failed|invalid data returned|unexpected pack id/,
+  /ciphertext verification failed|nonce is invalid|invalid data returned|unexpected pack id/,
   /not found in (the )?(repository|index)|[Uu]nknown blob|is not known; the repository/,
   /packs from index missing|Data seems to be missing/,
 ];
