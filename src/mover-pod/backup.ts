@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import { lstatSync, mkdirSync, statfsSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { numberAt, textAt } from '../api/fields.ts';
 import { firstFew } from '../domain/base/first-few.ts';
 import { isSmallCopy } from '../domain/data/mover/daily-read.ts';
@@ -13,6 +14,7 @@ import {
   type SqliteFiles,
   type SqliteOutcome,
 } from '../domain/data/mover/task.ts';
+import { BusyFolders, BYTES_PER_FILE } from './busy-folders.ts';
 import { findMissingPacks } from './check.ts';
 import {
   excludeOption,
@@ -30,8 +32,8 @@ import { REPLACES_TAG } from './replacement.ts';
 import {
   EXIT,
   failureOf,
+  haveSameTree,
   isVanished,
-  query,
   type Restic,
   type ResticRun,
   type RunOptions,
@@ -46,63 +48,77 @@ export const OVERLAY_TAG = 'overlay=';
 export const OWNER_TAG = 'owner=';
 /** On ext4, XFS and Btrfs, the first write to a mapped page after its writeback updates the file's timestamps. */
 const STAMPS_MAPPED_WRITES = [0xef53, 0x58465342, 0x9123683e];
+/** The paths of an overlay share the Pod's termination message with the attributes of the top directory. */
+const MAX_BYTES = { paths: 1000, withRoot: 2500 };
 
 export interface BackupPlace extends SqlitePlace {
   readonly onWarning: (message: string) => void;
 }
 
-export async function backUp(operation: BackupOperation, place: BackupPlace): Promise<MoverResult> {
+/** `omitted` has the busy folders, which the snapshot lacks. */
+type BaseResult = MoverResult & { readonly omitted?: readonly string[] };
+
+export async function backUp(operation: BackupOperation, place: BackupPlace): Promise<BaseResult> {
   const { restic, volume } = place;
-  const { replaces } = operation;
+  const { replaces, reuse, busy, previous: snapshot } = operation;
   if (replaces !== undefined && replaces.fingerprint !== fingerprintOf(asSource(volume, operation.exclude)))
     return { kind: 'Differs' };
   const flushedAt = operation.flush === true ? place.clock.now() : undefined;
   if (flushedAt && !STAMPS_MAPPED_WRITES.includes(statfsSync(volume).type))
     return failure('InvalidTask', 'its file system may not timestamp writes through mmap');
   if (flushedAt) await flush(volume);
+  // If this snapshot serves again, nothing else reads its folders, or uploads what the index has lost.
+  const kept = busy?.last && reuse?.digest !== undefined ? snapshot : undefined;
   // Runs beside the preparations, which need little memory.
-  const checking = operation.integrity === 'Check' ? findMissingPacks(restic) : undefined;
+  const checking = operation.integrity === 'Check' || kept ? findMissingPacks(restic, kept) : undefined;
 
-  const surveyed = surveyOrFailure(volume, operation);
+  const room = busy ? MAX_BYTES.withRoot - Buffer.byteLength(JSON.stringify(await rootOf(place))) : 0;
+  const surveyed = surveyOrFailure(volume, operation, Math.min(room, MAX_BYTES.paths));
   if ('reason' in surveyed) return (await checking) ?? surveyed;
-  const { source, bytes, sampler, recent, sweeper } = surveyed;
+  const { source, bytes, sampler, recent, sweeper, omitted } = surveyed;
 
   const swept = sweeper?.patterns ?? [];
   const sample = sampler.sample(volume, place.onWarning);
-  const isSmall = isSmallCopy(bytes, sample.files);
+  const isSmall = busy === undefined && isSmallCopy(bytes, sample.files);
   // A small volume needs little memory too, so its copy does not wait for the check.
   const problem = isSmall ? undefined : await checking;
   if (problem !== undefined) return problem;
-  const cwd = hasEntriesToStore(source) ? volume : placeholderIn(place.scratch);
+  const skipped = [...source.skipped, ...omitted];
+  const cwd = hasEntriesToStore({ root: volume, skipped }) ? volume : placeholderIn(place.scratch);
   const args = [
     '.',
-    ...source.skipped.map((name) => excludeOption(join(volume, name))),
+    ...skipped.map((name) => excludeOption(join(volume, name))),
     ...(operation.hasNewInodes === true ? ['--ignore-inode'] : []),
     ...(replaces === undefined ? [] : [`--tag=${REPLACES_TAG}${replaces.snapshot}`]),
   ];
   const described = {
     sample,
     flushedAt,
+    ...(omitted.length > 0 && { omitted, bytes }),
     ...(sweeper && { sweptTo: sweeper.position }),
   };
-  const { reuse, previous: snapshot } = operation;
   // It covers what restic would read: every file of a small volume, and only metadata of a large one.
   const digestNow = (): string | undefined => {
     const content = reuse && (isSmall ? contentDigestOf(source) : '');
     return content === undefined ? undefined : `${surveyed.metadata}${content}`;
   };
   const digest = digestNow();
-  const isRead = isSmall || (operation.parent !== undefined && recent.size + swept.length === 0);
+  const sweep = operation.parent?.sweep;
+  // A part of the daily read waits for the next whole copy, while it costs less than that does.
+  const mayWait = omitted.length > 0 && sweep?.untilBytes !== undefined;
+  const isSwept = swept.length === 0 || (mayWait && (sweeper?.bytes ?? 0) <= sample.files * BYTES_PER_FILE);
+  const isRead = isSmall || (operation.parent !== undefined && recent.size === 0 && isSwept);
   if (snapshot !== undefined && digest !== undefined && digest === reuse?.digest && isRead) {
     // A dry run takes no lock. It reads the index and the folders, and counts the data that the index lacks.
     const dry = [...args, '--dry-run', `--parent=${snapshot}`];
     const run =
-      isSmall && reuse.isStored === true
+      kept !== undefined || (isSmall && reuse.isStored === true)
         ? undefined
         : await saveSnapshot(operation, dry, restic, { cwd, progress: { bytesTotal: bytes } });
     if (run === undefined || (run.code === EXIT.ok && numberAt(run.summary, 'data_added') === 0)) {
       const same = { snapshot, root: await rootOf(place), bytes, bytesUploaded: 0, isUnchanged: true };
-      return (await checking) ?? { kind: 'BackedUp', ...same, ...described, wasFullRead: isSmall };
+      const unread = { digest, sweptTo: sweep?.after, wasFullRead: isSmall };
+      return (await checking) ?? { kind: 'BackedUp', ...same, ...described, ...unread };
     }
   }
   const parent = isSmall ? undefined : await parentWithout(recent, swept, operation.parent?.snapshot, place);
@@ -124,6 +140,8 @@ export async function backUp(operation: BackupOperation, place: BackupPlace): Pr
   const foundMeanwhile = await checking;
   if (foundMeanwhile !== undefined)
     return { ...foundMeanwhile, discard: [textAt(run.summary, 'snapshot_id') ?? []].flat() };
+  // An upload of nothing is not enough: the volume may have returned to an earlier state.
+  const mayBeSame = result.kind === 'BackedUp' && snapshot !== undefined && result.bytesUploaded === 0;
   return result.kind === 'BackedUp'
     ? {
         ...result,
@@ -132,7 +150,7 @@ export async function backUp(operation: BackupOperation, place: BackupPlace): Pr
         ...(digest !== undefined && digest === digestNow() && { digest }),
         bytesUploaded: result.bytesUploaded + uploaded,
         ...(sqlite && { sqlite }),
-        ...((await isUnchanged(result, operation, restic)) && { isUnchanged: true }),
+        ...(mayBeSame && (await haveSameTree(restic, [snapshot, result.snapshot])) && { isUnchanged: true }),
       }
     : result;
 }
@@ -163,18 +181,6 @@ async function saveWithSqlite(files: SqliteFiles, first: FirstAttempt, place: Ba
   };
   const { run, ...sqlite } = await copyWithSqlite(files, { copy: () => first.save(parent), reread }, place);
   return { run, sqlite, uploaded, replaced: [...replaced] };
-}
-
-/** An upload of nothing is not enough: the volume may have returned to an earlier state. */
-async function isUnchanged(
-  { snapshot, bytesUploaded }: Extract<MoverResult, { kind: 'BackedUp' }>,
-  { previous }: BackupOperation,
-  restic: Restic,
-): Promise<boolean> {
-  if (previous === undefined || bytesUploaded > 0) return false;
-  const { value } = await query(restic, ['snapshots', previous, snapshot]);
-  const [before, after] = Array.isArray(value) ? value.map((found) => textAt(found, 'tree')) : [];
-  return before !== undefined && before === after;
 }
 
 /** Stores the targets among the flags, and creates the repository if there is none. */
@@ -255,37 +261,45 @@ async function rootOf({ volume, onWarning }: BackupPlace) {
 }
 
 /** An error of the disk or the file server says nothing about the bucket. */
-function surveyOrFailure(root: string, operation: BackupOperation) {
+function surveyOrFailure(root: string, operation: BackupOperation, maxPathBytes: number) {
   try {
     const source = asSource(root, operation.exclude);
-    return { source, ...survey(source, operation) };
+    const paths = operation.busy?.last?.overlay.paths ?? [];
+    const first = survey(source, operation, paths);
+    const chosen = first.folders?.choose(maxPathBytes) ?? [];
+    return { source, ...(isDeepStrictEqual(chosen, paths) ? first : survey(source, operation, chosen)) };
   } catch (error) {
     if (!(error instanceof Error && 'syscall' in error)) throw error;
     return failure('Unreadable', error.message.replace(root, ''));
   }
 }
 
-function survey(volume: Volume, { parent }: BackupOperation) {
+/** The size and the sample cover the omitted folders too. */
+function survey(volume: Volume, { parent, busy }: BackupOperation, omitted: readonly string[]) {
   const { rereadSince = Number.POSITIVE_INFINITY, sweep } = parent ?? {};
   const found = {
     bytes: 0,
     sampler: new FileSampler(),
     recent: new Set<string>(),
     sweeper: sweep && new Sweeper(sweep),
+    folders:
+      busy && new BusyFolders({ since: rereadSince, limit: busy.limit, omitted, skipped: volume.skipped }),
   };
   const root = statSync(volume.root);
-  const hash = createHash('sha256').update(metadataOf(root));
+  const hash = createHash('sha256').update(metadataOf(root) + omitted.join('\0'));
   for (const { path, stats } of walk(volume)) {
-    hash.update(path).update(metadataOf(stats));
+    const isStored = found.folders?.add({ path, stats }) !== true;
+    if (isStored) hash.update(path).update(metadataOf(stats));
     if (!stats.isFile()) continue;
-    found.sweeper?.add(path, found.bytes);
+    if (isStored) found.sweeper?.add(path, found.bytes, stats.size);
     found.bytes += stats.size;
     found.sampler.add(path, stats);
+    if (!isStored) continue;
     // A flush covers one file system, and only a sweep finds a file whose mtime was set back.
     const isSuspect = parent && !sweep && (stats.ctimeMs >= rereadSince || stats.dev !== root.dev);
     if (isSuspect || stats.mtimeMs >= rereadSince) found.recent.add(patternFor(path));
   }
-  return { ...found, metadata: hash.digest('base64') };
+  return { ...found, omitted, metadata: hash.digest('base64') };
 }
 
 /**

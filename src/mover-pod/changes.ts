@@ -17,7 +17,7 @@ import {
   literalPattern,
   type Volume,
 } from './files.ts';
-import { EXIT, type Restic } from './restic.ts';
+import { EXIT, haveSameTree, type Restic } from './restic.ts';
 
 /** Marks a file that differs from the snapshot. */
 export const CHANGED_MTIME_SECONDS = 1.234_567;
@@ -60,6 +60,9 @@ export async function changesOf(
 ): Promise<Changes | MoverFailure> {
   const { base, snapshot, overlay } = operation;
   if (base === undefined || base === snapshot) return { list: [], isComplete: base !== undefined };
+  // `diff` would decode every folder.
+  if (isIntact && overlay?.isBusy && (await haveSameTree(restic, [base, snapshot])))
+    return { list: [], isComplete: true, selection: select([], [], operation, volume) };
   const others = [...volume.skipped, ...(overlay?.paths ?? [])];
   const [list, folders]: [Change[], Set<string>] = [[], new Set()];
   let [isSelective, isComplete] = [isIntact, true];

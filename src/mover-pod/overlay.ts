@@ -1,9 +1,10 @@
 /**
- * Completes a database's online backup. The volume was copied without its log, which is stored here as a second
- * snapshot, together with files that must exist only in the copy. The application's volume is never written.
+ * Completes a copy with a second snapshot. That has the log of a database's online backup, together with files that must
+ * exist only in the copy, or the folders in which a large volume keeps changing. The application's volume is never written.
  */
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
+import { textAt } from '../api/fields.ts';
 import { isSmallCopy } from '../domain/data/mover/daily-read.ts';
 import {
   type BackupOperation,
@@ -13,7 +14,9 @@ import {
 } from '../domain/data/mover/task.ts';
 import { type BackupPlace, backUp, OVERLAY_TAG, parentWithout, resultOf, saveSnapshot } from './backup.ts';
 import { MoverError } from './error.ts';
-import { joined, walk } from './files.ts';
+import { ifAccessible, joined, walk } from './files.ts';
+import { metadataOf } from './fingerprint.ts';
+import { haveSameTree } from './restic.ts';
 import { readAttributes, writeAttributes } from './root-attributes.ts';
 import { patternFor } from './sweep.ts';
 
@@ -23,20 +26,56 @@ const MAX_READS = 100;
 /** Returns a name for a path of the volume that the application can no longer redirect. */
 type Pin = (path: string) => string;
 
-/** Copies a volume, and adds the local copies of the SQLite files that have changed meanwhile. */
+/** Copies a volume, and adds its busy folders, or the local copies of the SQLite files that have changed meanwhile. */
 export async function backUpWithCopies(operation: BackupOperation, place: BackupPlace): Promise<MoverResult> {
-  const base = await backUp(operation, place);
-  const paths = [...place.copies.keys()];
+  const { omitted: busy, ...base } = await backUp(operation, place);
+  const paths = [...(busy ?? place.copies.keys())];
   if (base.kind !== 'BackedUp' || paths.length === 0) return base;
   // An empty journal replaces the one that restic may have read, which SQLite would roll back into the copy.
-  const files = Object.fromEntries(paths.map((path) => [`${path}-journal`, '']));
+  const files = Object.fromEntries([...place.copies.keys()].map((path) => [`${path}-journal`, '']));
   const parts = { base: base.snapshot, parent: undefined, paths, files };
-  const added = await saveOverlay({ ...operation, ...parts, kind: 'BackupOverlay' }, place);
-  if (added.kind === 'Failed')
-    return { ...added, discard: [base.snapshot, base.discard ?? [], added.discard ?? []].flat() };
+  const added = await (busy ? saveFolders : saveOverlay)(
+    { ...operation, ...parts, kind: 'BackupOverlay' },
+    place,
+  );
+  const isKept = base.snapshot === operation.previous;
+  if (added.kind === 'Failed') {
+    const failed = [isKept ? [] : base.snapshot, base.discard ?? [], added.discard ?? []].flat();
+    // A whole copy does not fail if a folder goes.
+    const isMoved = busy && added.reason === 'Unreadable';
+    const result = isMoved
+      ? await backUp({ ...operation, busy: undefined }, place)
+      : { ...added, discard: [] };
+    if (result.kind !== 'BackedUp' && result.kind !== 'Failed') return result;
+    return { ...result, discard: [...failed, ...(result.discard ?? [])] };
+  }
   if (added.kind !== 'BackedUp') return added;
-  const overlay = { snapshot: added.snapshot, paths: [...paths, ...Object.keys(files)] };
-  return { ...base, overlay, isUnchanged: false, bytesUploaded: base.bytesUploaded + added.bytesUploaded };
+  const { snapshot, bytesUploaded } = added;
+  const last = isKept && bytesUploaded === 0 ? operation.busy?.last : undefined;
+  if (last && (await haveSameTree(place.restic, [last.overlay.snapshot, snapshot])))
+    return { ...base, ...last, discard: [snapshot] };
+  const overlay = {
+    snapshot,
+    paths: [...paths, ...Object.keys(files)],
+    ...(busy && { isBusy: true as const }),
+  };
+  return { ...base, overlay, isUnchanged: false, bytesUploaded: base.bytesUploaded + bytesUploaded };
+}
+
+/** Every file is read, which also finds writes through mmap. */
+async function saveFolders(operation: OverlayOperation, place: BackupPlace): Promise<MoverResult> {
+  const [{ base, paths }, { restic, volume }] = [operation, place];
+  const moved = failure('Unreadable', 'a folder was moved during the copy');
+  const statOf = (path: string) => ifAccessible(() => fs.lstatSync(join(volume, path)));
+  const above = ['.', ...paths.flatMap(foldersAbove)];
+  const stateNow = () => above.map(statOf).map((stats) => stats && metadataOf(stats));
+  const before = stateNow().join();
+  // restic skips a target that is gone, and follows a link above one, which could lead it to the Pod's credentials.
+  if (![...above, ...paths].every((path) => statOf(path)?.isDirectory())) return moved;
+  const args = ['--force', `--tag=${OVERLAY_TAG}${base}`, ...paths.map((path) => `./${path}`)];
+  const run = await saveSnapshot(operation, args, restic, { cwd: volume, progress: {} });
+  if (before === stateNow().join()) return resultOf(run, place, true, []);
+  return { ...moved, discard: [textAt(run.summary, 'snapshot_id') ?? []].flat() };
 }
 
 export async function saveOverlay(operation: OverlayOperation, place: BackupPlace): Promise<MoverResult> {

@@ -19,7 +19,7 @@ import { join } from 'node:path';
 import { arrayAt, numberAt, parseJson, textAt } from '../api/fields.ts';
 import { isWithin } from '../domain/base/paths.ts';
 import { formatBytes } from '../domain/base/progress.ts';
-import { REPLACED_TAG } from '../domain/data/mover/repository.ts';
+import { REPLACED_TAG, snapshotsOf } from '../domain/data/mover/repository.ts';
 import { failure, type MoverResult, type PutBackOperation } from '../domain/data/mover/task.ts';
 import { findMissingPacks } from './check.ts';
 import { databaseFilesOf } from './database-files.ts';
@@ -62,7 +62,7 @@ export async function putBack(operation: PutBackOperation, place: Place): Promis
     await uploadReplaced(place);
     const downloads = await ('undo' in source
       ? replacedBy(source.undo, place)
-      : differences(source.snapshot, operation.path, place));
+      : differences(snapshotsOf(source), operation.path, place));
     for (const download of downloads)
       await apply(download, operation, place).finally(() => uploadReplaced(place));
     return { kind: 'PutBack', hasChanged: downloads.length > 0 };
@@ -91,12 +91,12 @@ async function replacedBy(id: string, { restic }: Place): Promise<readonly Downl
 }
 
 /** Selects what the volume lacks, so that a few files of a large folder need little room. */
-async function differences(snapshot: string, path: string, place: Place): Promise<readonly Download[]> {
+async function differences(snapshots: readonly string[], path: string, place: Place): Promise<Download[]> {
   const downloads: { snapshot: string; paths: string[]; bytes: number }[] = [];
   const isOfDatabase = databaseFilesOf(place.volume);
   let count = 0;
   let ofDatabase: string | undefined;
-  const onLine = (line: string): void => {
+  const add = (snapshot: string, line: string): void => {
     const node = parseJson(line);
     const name = textAt(node, 'path');
     if (name === undefined) return;
@@ -105,9 +105,9 @@ async function differences(snapshot: string, path: string, place: Place): Promis
     if (textAt(node, 'type') === 'file' && !hasSizeAndTime(node, stats) && isOfDatabase(name))
       ofDatabase ??= name;
     let last = downloads.at(-1);
-    if (last === undefined || !isWithin(name, last.paths.slice(-1))) {
+    if (last?.snapshot !== snapshot || !isWithin(name, last.paths.slice(-1))) {
       if (isUnchanged(node, stats)) return;
-      if (last === undefined || last.paths.length === MAX_PATTERNS) {
+      if (last?.snapshot !== snapshot || last.paths.length === MAX_PATTERNS) {
         last = { snapshot, paths: [], bytes: 0 };
         downloads.push(last);
       }
@@ -115,8 +115,10 @@ async function differences(snapshot: string, path: string, place: Place): Promis
     }
     last.bytes += numberAt(node, 'size') ?? 0;
   };
-  const args = ['ls', snapshot, path, '--recursive', '--json', '--no-lock'];
-  check(await place.restic(args, { progress: {}, onLine }));
+  for (const snapshot of snapshots) {
+    const args = ['ls', snapshot, path, '--recursive', '--json', '--no-lock'];
+    check(await place.restic(args, { progress: {}, onLine: (line) => add(snapshot, line) }));
+  }
   if (count === 0) throw refusal(`${path} is not in this recovery point`);
   if (ofDatabase !== undefined)
     throw refusal(

@@ -281,10 +281,21 @@ export function failureOf({ code, output, stopped, fileErrors, damage }: ResticR
 export async function query(
   restic: Restic,
   args: readonly string[],
+  options: RunOptions = {},
 ): Promise<{ readonly run: ResticRun; readonly value: unknown }> {
   const lines: string[] = [];
-  const run = await restic([...args, '--no-lock', '--json'], { onLine: (line) => lines.push(line) });
+  const run = await restic([...args, '--no-lock', '--json'], {
+    ...options,
+    onLine: (line) => lines.push(line),
+  });
   return { run, value: parseJson(lines.join('\n')) };
+}
+
+/** Whether two snapshots exist, and have the same files and metadata. It needs no index. */
+export async function haveSameTree(restic: Restic, snapshots: readonly [string, string]): Promise<boolean> {
+  const { value } = await query(restic, ['snapshots', ...snapshots], { progress: {} });
+  const [before, after] = Array.isArray(value) ? value.map((found) => textAt(found, 'tree')) : [];
+  return before !== undefined && before === after;
 }
 
 const RETRIED_WRITE = /^Save\(<(.+?)>\) returned error, retrying after \S+ (.*)$/;

@@ -87,8 +87,6 @@ export async function restore(operation: RestoreOperation, place: RestorePlace):
   const full = run.fileErrors.find(isDiskFull);
   if (full !== undefined) return failure('VolumeFull', full.message.replace(volume, ''));
   if (run.code !== EXIT.ok && !lacksOnlyOwners(run)) return failureOf(run);
-  // For the snapshot of an empty volume restic restores nothing, and then deletes nothing either.
-  if (selection === undefined && hasNoEntries(run)) removeAll(target);
   // As with restic for other files, storage without ACLs does not fail the restore.
   if (root.attributes !== undefined)
     await writeAttributes(volume, root.attributes).catch((error: unknown) =>
@@ -142,7 +140,11 @@ async function download(
   ];
   const from = async (index: number): Promise<ResticRun> => {
     const run = await restic(['restore', ...(passes[index] ?? []), ...flags], { progress: {} });
-    if (index === passes.length - 1 || (run.code !== EXIT.ok && !lacksOnlyOwners(run))) return run;
+    if (run.code !== EXIT.ok && !lacksOnlyOwners(run)) return run;
+    // If the snapshot has nothing outside its overlay, restic restores nothing, and then deletes nothing either.
+    if (index === batches.length && patterns === undefined && hasNoEntries(run))
+      removeAll({ root, skipped: [...skipped, ...(overlay?.paths ?? [])] });
+    if (index === passes.length - 1) return run;
     const rest = await from(index + 1);
     const bytes = [run, rest].reduce((sum, one) => sum + (numberAt(one.summary, 'bytes_restored') ?? 0), 0);
     return {

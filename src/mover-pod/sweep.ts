@@ -22,6 +22,8 @@ export class Sweeper {
   #patterns = new Set<string>();
   #maxLength = Number.POSITIVE_INFINITY;
   readonly #untilBytes: number;
+  /** The size of the selected files. */
+  bytes = 0;
 
   constructor({ after, untilBytes }: Sweep) {
     this.#position = Buffer.from(after, 'base64').toString('latin1');
@@ -29,9 +31,10 @@ export class Sweeper {
   }
 
   /** @param offset the size of all files before this one */
-  add(path: Buffer, offset: number): void {
+  add(path: Buffer, offset: number, size: number): void {
     if (offset >= this.#untilBytes || positionOf(path) <= this.#position) return;
     this.#position = positionOf(path);
+    this.bytes += size;
     this.#patterns.add(this.#shortened(patternFor(path)));
     // Neighbours share prefixes, so those match few other files.
     while (this.#patterns.size > PATTERN_LIMIT) {

@@ -21,6 +21,16 @@ export const SAFEGUARDS: Record<string, Safeguard> = {
       },
     ],
   },
+  'busy-base': {
+    description: 'Keeping the snapshot beside the busy folders of a volume',
+    edits: [
+      {
+        file: 'src/replication/volumes/mover/backup/backup.ts',
+        from: 'last?.overlay?.isBusy !== true ||',
+        to: 'last?.overlay?.isBusy !== false ||',
+      },
+    ],
+  },
   'reader-wait': {
     description: 'Prolonging the wait of a mover only with a task or a move',
     edits: [

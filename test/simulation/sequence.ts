@@ -34,8 +34,8 @@ const setupSchema = z.strictObject({
   layout: z.enum(['single', 'shared', 'near', 'spread', 'operated']).default('single'),
   /** With an earlier chart or image in the regions, each task needs a Pod. */
   movers: z.enum(['waiting', 'unattached']).default('waiting'),
-  /** A planned move reads `large` volumes ahead. Only stored sequences and sweeps choose them. */
-  files: z.enum(['small', 'large']).default('small'),
+  /** A planned move reads `large` volumes ahead. With `many`, they also get overlays. Only stored sequences and sweeps choose them. */
+  files: z.enum(['small', 'large', 'many']).default('small'),
   operators: z.enum(['one', 'sharded']).default('one'),
   /** With `identity`, the regions trust short-lived tokens, and the operator has no kubeconfig Secrets. */
   credentials: z.enum(['stored', 'identity']).default('stored'),

@@ -52,6 +52,15 @@ test.each(['/', '/site', '/site/db/app.db', '/site/db/app.db-wal'])(
   },
 );
 
+test("busy folders are put back, unlike a database's overlay", () => {
+  const overlaid = (overlay: object) => ({
+    copy: { ...copy, restic: { overlay: { paths: ['site/uploads'], ...overlay } } } as PointVolume,
+  });
+
+  expect(problemOf('/site', overlaid({ isBusy: true }))).toBeUndefined();
+  expect(problemOf('/site', overlaid({}))).toContain('files of a database');
+});
+
 test.each(['/site/uploads', '/site/db/app.db.txt', '/db/app.db'])(
   '%s beside a database is put back',
   (path) => {

@@ -83,5 +83,6 @@ function databasePaths({ claim, users, copy, databases }: PutBackFacts): readonl
   );
   const places = [...recorded, ...others].map((place) => place ?? { claim: key, path: '' });
   const paths = places.flatMap((place) => (place.claim === key ? place.path : []));
-  return [...paths, ...(copy.restic?.overlay?.paths ?? [])];
+  const { overlay } = copy.restic ?? {};
+  return overlay === undefined || overlay.isBusy ? paths : [...paths, ...overlay.paths];
 }

@@ -4,7 +4,7 @@ import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buffer, text } from 'node:stream/consumers';
-import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { afterAll, assert, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { ADD_ON_TIMEOUT_MS } from '../../../hack/harness/add-on.ts';
 import { PASSWORD, pathWithRestic, startMover } from '../../../hack/harness/mover-process.ts';
 import { parseFileList } from '../../../src/domain/data/mover/file-list.ts';
@@ -216,6 +216,34 @@ describe('downloads', () => {
     const sizes = (await list('data')).map(({ path, size }) => `${path} ${size}`);
     expect(sizes.toSorted()).toEqual(['/data/db 10', '/data/db2 5', '/data/log 0']);
     expect(await list('/')).toMatchObject([{ path: '/data' }]);
+  });
+
+  test('busy folders are listed, downloaded and restored by plain restic with the other files', async () => {
+    shell('mkdir -p site/{a,new,z}; truncate -s 9M site/{a,z}/old; setfattr -n user.a -v b site');
+    const since = Date.now() + 20;
+    shell('sleep 0.05; printf fresh > site/new/page');
+    const parent = { snapshot: '0'.repeat(64), rereadSince: since };
+    const { snapshot, overlay } = await backUp({ parent, busy: { limit: 100 } });
+    assert.deepEqual(overlay?.paths, ['site/new']);
+    const { list, download } = await browse(snapshot, overlay);
+    const [plain, unpacked] = [fresh(), fresh()];
+
+    for (const id of [snapshot, overlay?.snapshot])
+      shell(
+        `RESTIC_PASSWORD=${PASSWORD} PATH=${PATH} restic -r ${repository} --no-cache restore ${id} -t .`,
+        plain,
+      );
+    execFileSync('tar', ['x'], { cwd: unpacked, input: await download('site') });
+
+    expect(listTree(join(plain, 'site'))).toBe(listTree(join(source, 'site')));
+    shell(`diff -r . ${unpacked}; getfattr -n user.a ${plain}/site`);
+    expect((await list('site')).map(({ path }) => path).toSorted()).toEqual([
+      '/site/a',
+      '/site/new',
+      '/site/z',
+    ]);
+    expect(await list('/')).toMatchObject([{ path: '/site' }]);
+    expect(String(await download('site/new/page'))).toBe('fresh');
   });
 
   test('each name is downloaded as it is listed or typed', async () => {

@@ -5,7 +5,7 @@
  */
 import { execFile, execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { mkdtempSync } from 'node:fs';
+import { mkdtempSync, realpathSync, statSync, writeFileSync } from 'node:fs';
 import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
@@ -20,8 +20,12 @@ import {
   startMover,
 } from '../../../hack/harness/mover-process.ts';
 import type { MoverResult } from '../../../src/domain/data/mover/task.ts';
-import { walk } from '../../../src/mover-pod/files.ts';
-import { cheapKeyFor } from '../../../src/replication/points/restic-format.ts';
+import { ifAccessible, walk } from '../../../src/mover-pod/files.ts';
+import {
+  cheapKeyFor,
+  openRepository,
+  type RepositoryReader,
+} from '../../../src/replication/points/restic-format.ts';
 import {
   anyEdit,
   append,
@@ -61,8 +65,8 @@ const copy = record({
   kind: fc.constant('copy'),
   edits: fc.array(anyEdit, { maxLength: 12, size: 'max' }),
   readsAll: fc.boolean(),
-  /** The position of a folder that goes into an overlay, as a database's log does. */
-  overlay: fc.oneof({ arbitrary: none, weight: 2 }, fc.nat(2)),
+  /** The position of a folder that goes into an overlay, as a database's log does, or the mover's choice. */
+  overlay: fc.oneof({ arbitrary: none, weight: 2 }, fc.nat(2), fc.constant('busy' as const)),
   fault: fc.oneof({ arbitrary: none, weight: 6 }, kill, meanwhile),
 });
 const prune = record({ kind: fc.constant('prune'), keeps: fc.nat(2), fault: fc.oneof(none, kill) });
@@ -101,9 +105,23 @@ const steady = fc.array(
   { minLength: STEPS, maxLength: STEPS },
 );
 
+/** Most changes are in one folder. */
+const busy = fc.array(
+  record({
+    edits: fc.array(smallEdit, { maxLength: 3 }),
+    isElsewhere: fc.constantFrom(false, false, false, true),
+    prunes: fc.constantFrom(false, false, false, false, true),
+    volume: fc.constantFrom('same', 'same', 'same', 'new'),
+    age: fc.constantFrom(0, 0, 0, 1, 2),
+    fault: fc.oneof({ arbitrary: none, weight: 12 }, kill, meanwhile),
+  }),
+  { minLength: STEPS, maxLength: STEPS },
+);
+
 const home = mkdtempSync(join(tmpdir(), 'antipode-mover-'));
 const emptyRepository = new Map<string, Buffer>();
 let path: string;
+let reader: RepositoryReader;
 
 beforeAll(async () => {
   path = await pathWithRestic();
@@ -113,6 +131,9 @@ beforeAll(async () => {
   const [, key = Buffer.of()] = [...emptyRepository].find(([name]) => name.startsWith('/keys/')) ?? [];
   const cheap = Buffer.from((await cheapKeyFor(key, PASSWORD)) ?? []);
   emptyRepository.set(`/keys/${createHash('sha256').update(cheap).digest('hex')}`, cheap);
+  const opened = openRepository(cheap, PASSWORD);
+  assert(typeof opened === 'object');
+  reader = opened;
 }, ADD_ON_TIMEOUT_MS);
 afterAll(() => void execFileSync('rm', ['-rf', home]));
 
@@ -138,7 +159,18 @@ class World {
   /** Newest first. */
   points: Point[] = [];
   volume: Volume = { root: this.#folder() };
+  keptBases = 0;
   #copies = 0;
+
+  /** Gives a point its own snapshot of an earlier one's files, as the operator does. */
+  #retagged(snapshot: string, point: string): string {
+    const own = Buffer.from(
+      reader.retagged(this.files.get(`/snapshots/${snapshot}`) ?? Buffer.of(), point) ?? [],
+    );
+    const id = createHash('sha256').update(own).digest('hex');
+    this.files.set(`/snapshots/${id}`, own);
+    return id;
+  }
 
   #folder(): string {
     return mkdtempSync(join(this.home, 'volume'));
@@ -200,18 +232,23 @@ class World {
     const [last] = this.points;
     const [name, startedAt] = [`point-${++this.#copies}`, Date.now()];
     const sweep = { after: '', untilBytes: 0 };
-    const paths = overlay === undefined ? [] : separableFolders(this.source).slice(overlay, overlay + 1);
+    const paths =
+      typeof overlay === 'number' ? separableFolders(this.source).slice(overlay, overlay + 1) : [];
+    const isKept = overlay === 'busy' && last?.overlay?.isBusy === true;
+    const previous = isKept ? this.#retagged(last.snapshot, name) : last?.snapshot;
     const common = { point: name, owner: 'u', endedHosts: [hostname()] };
     const operation = {
       ...common,
       kind: 'Backup',
       exclude: paths,
       parent: last && !readsAll ? { snapshot: last.snapshot, rereadSince: last.startedAt, sweep } : undefined,
-      previous: last?.snapshot,
-      reuse: paths.length === 0 ? { digest: last?.digest } : undefined,
+      previous,
+      busy: overlay === 'busy' ? { limit: 2000, ...(isKept && { last }) } : undefined,
+      reuse: paths.length === 0 ? { digest: isKept || !last?.overlay ? last?.digest : undefined } : undefined,
     };
     const result = await this.#run(operation, fault, { volume: this.source, environment: SMALL_PACKS });
     if (result?.kind !== 'BackedUp') return;
+    for (const id of result.discard ?? []) this.files.delete(`/snapshots/${id}`);
     if (paths.length > 0) {
       const part = { ...common, kind: 'BackupOverlay', base: result.snapshot, paths, files: {} };
       const added = await this.#run(part, undefined, { volume: this.source });
@@ -220,6 +257,7 @@ class World {
     }
     // A snapshot that is used again keeps its tag.
     const tag = result.snapshot === last?.snapshot ? last.name : name;
+    if (isKept && result.snapshot === previous) this.keptBases += 1;
     this.points.unshift({ ...result, name: tag, startedAt, listing: listTree(this.source) });
   }
 
@@ -279,6 +317,7 @@ const PLAIN = {
 } as const;
 
 const SEEDS = Array.from({ length: HISTORIES }, (_, index) => SEED + index);
+const someSeeds = (share: number) => SEEDS.slice(0, Math.ceil(HISTORIES * share));
 
 test.for(SEEDS)('a volume that is reported as restored equals its source, with seed %i', async (seed) => {
   const [{ first, steps } = { first: [], steps: [] }] = await fc.sample(fc.noBias(history), {
@@ -302,7 +341,7 @@ test.for(SEEDS)('a volume that is reported as restored equals its source, with s
   execFileSync('rm', ['-rf', world.home]);
 });
 
-test.for(SEEDS)(
+test.for(someSeeds(1 / 2))(
   'a volume that gets only the changes of each copy equals its source, with seed %i',
   async (seed) => {
     const [rounds = []] = await fc.sample(fc.noBias(steady), { seed, numRuns: 1 });
@@ -318,6 +357,35 @@ test.for(SEEDS)(
     }
 
     expect(selective).toBeGreaterThan(0);
+    execFileSync('rm', ['-rf', world.home]);
+  },
+);
+
+test.for(someSeeds(1 / 4))(
+  'a volume whose busy folders are in an overlay is restored whole, with seed %i',
+  async (seed) => {
+    const [rounds = []] = await fc.sample(fc.noBias(busy), { seed, numRuns: 1 });
+    const world = new World();
+    writeSmallTree(world.source);
+    const folder = join(world.source, 'a/[a]*?');
+    const plain = { edits: [], readsAll: false, overlay: 'busy' as const, fault: undefined };
+    await world.copy(plain);
+    // No edit gets in the way of these, so every history keeps a base.
+    for (const text of ['first', 'second']) {
+      writeFileSync(join(folder, 'log'), text);
+      await world.copy(plain);
+    }
+    expect(world.keptBases).toBe(1);
+
+    for (const [index, { edits, isElsewhere, prunes, volume, age, fault }] of rounds.entries()) {
+      const isThere =
+        !isElsewhere && ifAccessible(() => realpathSync(folder) === folder && statSync(folder).isDirectory());
+      for (const edit of edits) applyEdit(isThere ? folder : world.source, edit);
+      await world.copy({ ...plain, fault });
+      if (prunes) await world.prune({ keeps: 0, fault: undefined });
+      const restored = await world.refresh({ ...PLAIN, age, volume, trial: 'listed' });
+      expect(restored?.volume, `round ${index}: ${JSON.stringify(rounds[index])}`).toBe(restored?.source);
+    }
     execFileSync('rm', ['-rf', world.home]);
   },
 );

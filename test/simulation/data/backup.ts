@@ -2,8 +2,10 @@
  * The model of src/mover-pod/backup.ts. Modelled files have no inode or ctime, so a restored volume counts as unchanged
  * where restic would read it again.
  */
+import { isWithin } from '../../../src/domain/base/paths.ts';
 import type { BackupOperation, OverlayOperation } from '../../../src/domain/data/mover/task.ts';
 import { USUAL_VARIATION } from '../../../src/domain/data/points/volume-destruction.ts';
+import { BYTES_PER_FILE } from '../../../src/mover-pod/busy-folders.ts';
 import { Sweeper } from '../../../src/mover-pod/sweep.ts';
 import type { Disk, DiskFile, Files } from './disk.ts';
 import { fingerprintOf, looksUnchanged, sampleOf, sizeOf, walk } from './files.ts';
@@ -16,13 +18,34 @@ import { damage, type Restic, type Stages } from './restic.ts';
 const SMALL = { bytes: 128 * 2 ** 20, files: 5_000 };
 const ROOT = { uid: 0, gid: 0, mode: 0o755, attributes: {} };
 
-export function* backUp(operation: BackupOperation, disk: Disk, restic: Restic): Stages {
+/** The model of busy folders in src/mover-pod/overlay.ts. Each name in the top directory stands for a folder. */
+export function* backUpWithOverlay(operation: BackupOperation, disk: Disk, restic: Restic): Stages {
+  const { busy: { limit = 0, last } = {}, parent: { rereadSince = Infinity } = {} } = operation;
+  const busy = [...walk(disk.files, operation.exclude)].filter(
+    ([path, { modifiedAt }]) => modifiedAt >= rereadSince || isWithin(path, last?.overlay.paths ?? []),
+  );
+  const isCheap = sizeOf(busy.map(([, file]) => file)) < limit * BYTES_PER_FILE;
+  const paths = isCheap ? [...new Set(busy.map(([path]) => path.split('/')[0] ?? ''))] : [];
+  const base = yield* backUp(operation, disk, restic, paths);
+  if (base.kind !== 'BackedUp' || paths.length === 0) return base;
+  const part = { ...operation, kind: 'BackupOverlay', base: base.snapshot, paths, files: {} } as const;
+  const added = yield* saveOverlay(part, disk, restic);
+  if (added.kind !== 'BackedUp') return added;
+  const { snapshot, bytesUploaded } = added;
+  const treeOf = (id: string) => restic.repository.read('snapshots', id)?.tree;
+  if (last && base.snapshot === operation.previous && treeOf(last.overlay.snapshot) === treeOf(snapshot))
+    return { ...base, ...last, discard: [snapshot] };
+  const overlay = { snapshot, paths, isBusy: true } as const;
+  return { ...base, overlay, isUnchanged: false, bytesUploaded: base.bytesUploaded + bytesUploaded };
+}
+
+function* backUp(operation: BackupOperation, disk: Disk, restic: Restic, omitted: string[]): Stages {
   const { repository } = restic;
   const { point, owner, previous, replaces, reuse, exclude = [] } = operation;
   if (replaces !== undefined && replaces.fingerprint !== fingerprintOf(walk(disk.files, exclude)))
     return { kind: 'Differs' };
-  const source = walk(disk.files, exclude);
-  const bytes = sizeOf(source.values());
+  const [all, source] = [walk(disk.files, exclude), walk(disk.files, [...exclude, ...omitted])];
+  const bytes = sizeOf(all.values());
   const isSmall = bytes <= SMALL.bytes && source.size <= SMALL.files;
   const { reread, sweptTo } = survey(source, operation);
   const listing = [...source].map(([path, file]) => [
@@ -31,11 +54,11 @@ export function* backUp(operation: BackupOperation, disk: Disk, restic: Restic):
     file.modifiedAt,
     isSmall && file.content,
   ]);
-  const digest = reuse && digestOf([operation.hasNewInodes === true && disk.id, listing]);
+  const digest = reuse && digestOf([operation.hasNewInodes === true && disk.id, listing, ...omitted]);
   const described = {
     root: ROOT,
     bytes,
-    sample: sampleOf(source),
+    sample: sampleOf(all),
     sweptTo,
     ...(operation.flush === true && { flushedAt: restic.now }),
   };
@@ -43,6 +66,8 @@ export function* backUp(operation: BackupOperation, disk: Disk, restic: Restic):
   const mayReuse = digest !== undefined && digest === reuse?.digest && isRead;
   yield mayReuse ? 'read' : 'write';
   restic.openOrCreate();
+  const kept = operation.busy?.last && reuse?.digest !== undefined ? previous : undefined;
+  if (kept !== undefined && !isIndexed(kept, restic)) return damage(`${kept} not found in index`).failure;
   const missing = operation.integrity === 'Check' ? findMissingPacks(restic) : undefined;
   if (missing !== undefined && !isSmall) return missing;
   if (
@@ -51,7 +76,7 @@ export function* backUp(operation: BackupOperation, disk: Disk, restic: Restic):
     ((isSmall && reuse.isStored === true) || isIndexed(previous, restic))
   ) {
     const same = { snapshot: previous, bytesUploaded: 0, isUnchanged: true, wasFullRead: isSmall };
-    return missing ?? { kind: 'BackedUp', ...described, ...same };
+    return missing ?? { kind: 'BackedUp', ...described, ...same, digest };
   }
   if (mayReuse) yield 'write';
   restic.lock('backup', operation);
@@ -96,16 +121,16 @@ export function* unlessOnlyLogged(
   const { snapshot, digest, files = 0 } = logged.base;
   yield 'read';
   if (integrity === 'Repair' || digest !== unloggedDigest) return { kind: 'Differs' };
-  if (walk(disk.files, exclude).size * USUAL_VARIATION < files) return { kind: 'Differs' };
+  if (sampleOf(walk(disk.files, exclude)).files * USUAL_VARIATION < files) return { kind: 'Differs' };
   const isLost = restic.repository.has('snapshots', snapshot) && !isIndexed(snapshot, restic);
   const problem = isLost ? damage(`${snapshot} not found in index`).failure : findMissingPacks(restic);
   return problem ?? { kind: 'BackedUp', snapshot, bytes: 0, bytesUploaded: 0, wasFullRead: false };
 }
 
-/** The model of src/mover-pod/overlay.ts, for single files of the volume. */
+/** The model of src/mover-pod/overlay.ts, without the files that exist only in the copy. */
 export function* saveOverlay(operation: OverlayOperation, disk: Disk, restic: Restic): Stages {
   const { point, owner, base, paths } = operation;
-  const files = new Map([...disk.files].filter(([path]) => paths.includes(path)));
+  const files = new Map([...disk.files].filter(([path]) => isWithin(path, paths)));
   yield 'write';
   restic.open();
   restic.lock('backup', operation);
@@ -133,7 +158,7 @@ function survey(source: Files, { parent }: BackupOperation) {
   let offset = 0;
   for (const [path, { bytes, modifiedAt }] of source) {
     const before = sweeper?.position;
-    sweeper?.add(Buffer.from(`/${path}`), offset);
+    sweeper?.add(Buffer.from(`/${path}`), offset, bytes);
     offset += bytes;
     if (sweeper?.position !== before || modifiedAt >= (parent?.rereadSince ?? 0)) reread.add(path);
   }

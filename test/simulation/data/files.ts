@@ -15,6 +15,8 @@ import type { DiskFile, Files } from './disk.ts';
 import { digestOf } from './records.ts';
 
 const MIN_SAMPLED_BYTES = 256;
+/** A file of this size stands for a folder with that many. */
+export const FOLDER = { bytes: 30_000_000, files: 2_000 };
 
 export const looksEncrypted = ({ content }: DiskFile): boolean => content.startsWith('encrypted');
 
@@ -46,7 +48,7 @@ export function sampleOf(files: Files): ContentSample {
     .slice(0, SAMPLE_SIZE);
   const times = lowest.map(({ file }) => file.modifiedAt).toSorted((a, b) => a - b);
   return {
-    files: files.size,
+    files: files.values().reduce((sum, { bytes }) => sum + (bytes === FOLDER.bytes ? FOLDER.files : 1), 0),
     hashes: lowest.map(({ hash }) => hash),
     encrypted: lowest.filter(({ file }) => looksEncrypted(file)).length,
     modifiedAt: times[Math.floor(times.length / 2)] ?? 0,

@@ -18,7 +18,7 @@ import { MoverError } from '../../../src/mover-pod/error.ts';
 import type { Dice } from '../kernel/random.ts';
 import { NotModelled, type Scheduler } from '../kernel/scheduler.ts';
 import type { Container, Program } from '../kubernetes/program.ts';
-import { backUp, saveOverlay, unlessOnlyLogged } from './backup.ts';
+import { backUpWithOverlay, saveOverlay, unlessOnlyLogged } from './backup.ts';
 import type { Bucket } from './bucket.ts';
 import type { Disk } from './disk.ts';
 import { checkSlice, prune, repairAround } from './maintenance.ts';
@@ -143,8 +143,12 @@ function* stagesOf(
       const disk = mounted(volumeMountOf(volumeIndex));
       const copy =
         operation.integrity === 'Repair'
-          ? repairAround(backUp({ ...operation, parent: undefined }, disk, restic), operation, restic)
-          : backUp(operation, disk, restic);
+          ? repairAround(
+              backUpWithOverlay({ ...operation, parent: undefined }, disk, restic),
+              operation,
+              restic,
+            )
+          : backUpWithOverlay(operation, disk, restic);
       return yield* unlessOnlyLogged(operation, disk, restic, copy);
     }
     case 'BackupOverlay':

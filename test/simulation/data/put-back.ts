@@ -1,6 +1,7 @@
 /** The model of src/mover-pod/put-back.ts. It has no folders, and no work in progress but the replaced files. */
 
 import { isWithin } from '../../../src/domain/base/paths.ts';
+import { snapshotsOf } from '../../../src/domain/data/mover/repository.ts';
 import { failure, type PutBackOperation } from '../../../src/domain/data/mover/task.ts';
 import { WORK_FOLDER } from '../../../src/mover-pod/files.ts';
 import type { Disk, DiskFile, Files } from './disk.ts';
@@ -26,7 +27,9 @@ export function* putBack(
   restic.open();
   const snapshots = restic.repository
     .all('snapshots')
-    .filter((one) => ('undo' in source ? one.replacedBy === source.undo : one.id === source.snapshot))
+    .filter((one) =>
+      'undo' in source ? one.replacedBy === source.undo : snapshotsOf(source).includes(one.id),
+    )
     .toSorted((a, b) => b.time - a.time);
   if (snapshots.every(({ files }) => filesAt(path, files).size === 0))
     return failure('PathUnusable', `${path} is not stored`);

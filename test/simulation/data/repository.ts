@@ -131,6 +131,8 @@ export interface StoredCopy {
   /** The right password restores all of it. */
   readonly isIntact: boolean;
   readonly hasOverlay: boolean;
+  /** When the files outside the overlay were read. */
+  readonly baseTime: number | undefined;
 }
 
 /** Every snapshot whose own object is intact, together with its overlay, oldest first within a repository. It ignores `isDown`. */
@@ -162,6 +164,7 @@ export function storedCopies(bucket: Bucket): StoredCopy[] {
         repository: folder.slice(folder.indexOf(REPOSITORIES) + REPOSITORIES.length),
         snapshot: id,
         hasOverlay: overlays.has(id),
+        baseTime: all.find((one) => one.id === id)?.time,
         point,
         files,
         isIntact: canOpen && packs.every((pack) => readable.has(pack)),

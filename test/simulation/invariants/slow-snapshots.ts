@@ -1,4 +1,6 @@
 /** A scenario whose snapshots are slow holds its RPO, keeps its method, and gets no worse copy than a snapshot. */
+import { type StoredCopy, storedCopies } from '../data/repository.ts';
+import { describeFiles } from '../world/content.ts';
 import { keyOf, newestPointAt, type Scenario, scenarios } from '../world/resources.ts';
 import type { World } from '../world/world.ts';
 
@@ -46,6 +48,23 @@ export async function expectOnlyLogs(world: World): Promise<void> {
   const stale = scenarios(world).find((scenario) => !(newestPointAt(scenario) > since));
   world.judge('base-not-reused', stale && `${keyOf(stale)} got no point`);
   world.judge('base-not-reused', world.database.bases > bases && 'a new base was copied without a cause');
+}
+
+/** For five minutes, a volume that changes gets only overlays, and one that does not gets no snapshot. */
+export async function expectOnlyBusyFolders(world: World): Promise<void> {
+  const known = new Set(storedCopies(world.bucket).map(({ snapshot }) => snapshot));
+  await world.wait(300);
+  const added = storedCopies(world.bucket).filter(
+    ({ snapshot, point }) => !known.has(snapshot) && world.verifiedPoints.has(point),
+  );
+  const byRepository = [...Map.groupBy(added, ({ repository }) => repository).values()];
+  const isWasteful = (copies: readonly StoredCopy[]): boolean =>
+    copies.some(({ hasOverlay }) => !hasOverlay) ||
+    new Set(copies.map(({ baseTime }) => baseTime)).size > 1 ||
+    new Set(copies.map(({ files }) => describeFiles(files))).size < copies.length;
+  const wasteful = byRepository.find(isWasteful)?.[0]?.repository;
+  world.judge('base-not-reused', added.length < 2 && 'fewer than two points have arrived');
+  world.judge('base-not-reused', wasteful && `${wasteful} got a snapshot without a cause`);
 }
 
 /** Nothing copies the database any more, so it must not keep a log. */

@@ -8,7 +8,12 @@ import { expectNoLeaks } from '../invariants/leaks.ts';
 import { monitor } from '../invariants/monitor.ts';
 import { releaseExecutions } from '../invariants/on-call.ts';
 import { expectProtection, expectUnattended, troubledApplications } from '../invariants/protection.ts';
-import { expectNoLogs, expectOnlyLogs, expectRpo } from '../invariants/slow-snapshots.ts';
+import {
+  expectNoLogs,
+  expectOnlyBusyFolders,
+  expectOnlyLogs,
+  expectRpo,
+} from '../invariants/slow-snapshots.ts';
 import { NotModelled } from '../kernel/scheduler.ts';
 import { Refusal } from '../kubernetes/objects.ts';
 import { ADD_ON, hasAddOn, installAddOn } from '../world/add-on.ts';
@@ -87,6 +92,7 @@ const DIRECTIVES: Readonly<Record<string, Directive>> = {
     );
   },
   'expect-only-logs': expectOnlyLogs,
+  'expect-only-busy-folders': expectOnlyBusyFolders,
   'expect-no-logs': expectNoLogs,
   'expect-copied': async (world) => {
     const uncopied = () =>

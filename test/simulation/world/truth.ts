@@ -4,6 +4,7 @@
  */
 import { textAt } from '../../../src/api/fields.ts';
 import type { Disk, Files } from '../data/disk.ts';
+import { FOLDER } from '../data/files.ts';
 import type { Scheduler } from '../kernel/scheduler.ts';
 import type { ModelCluster } from '../kubernetes/cluster.ts';
 import type { Container } from '../kubernetes/program.ts';
@@ -67,7 +68,7 @@ export class Truth {
   #row = 0;
 
   constructor(scheduler: Scheduler, { files }: Pick<Setup, 'files'>) {
-    this.#documentBytes = files === 'large' ? 12_000_000 : undefined;
+    this.#documentBytes = { small: undefined, large: 12_000_000, many: FOLDER.bytes }[files];
     this.#scheduler = scheduler;
   }
 

@@ -285,8 +285,8 @@ async function putBackRequest(
   const { restic } = copy;
   const request = { ...found, region, volumes, restic };
   const operation = { id: idOf(context), path };
-  if (undo === undefined)
-    return { ...request, operation: { ...operation, source: { snapshot: restic.snapshot } } };
+  const { snapshot, overlay } = restic;
+  if (undo === undefined) return { ...request, operation: { ...operation, source: { snapshot, overlay } } };
   const object = await deps.objective.get(resourceOf(drExecutionKind), { namespace, name: undo }, signal);
   const [earlier] = object === undefined ? [] : executionView(object);
   if (earlier === undefined || !mayUndo(spec, objectKey(claim), earlier))

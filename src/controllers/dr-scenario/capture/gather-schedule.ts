@@ -61,14 +61,16 @@ export function scheduleNextCapture(
   plan: typeof nextCapture,
 ): CaptureDecision {
   const rpo = parseDuration(spec.objectives.rpo) ?? millis(0);
+  const { volumes = [] } = inputs.parsed.status;
   const history = {
     rpo,
     ...pastCaptures,
     spread: spreadOf(inputs.object.metadata.uid ?? ''),
-    snapshotWait: snapshotWaitOf(inputs.parsed.status.volumes),
+    snapshotWait: snapshotWaitOf(volumes),
+    longestCopy: millis(Math.max(0, ...volumes.map(({ copyMillis = 0 }) => copyMillis))),
     now: now.tick,
   };
-  const limit = snapshotLimit(spec.replication.volumes, inputs.parsed.status.volumes);
+  const limit = snapshotLimit(spec.replication.volumes, volumes);
   const limited = (past: CaptureHistory) => withinLimit(plan(past), past, limit);
   const due = isCaptureRequested(inputs.executions, inputs.parsed.status, now.instant)
     ? withinLimit(requestedCapture(history), history, limit)

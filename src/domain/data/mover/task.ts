@@ -116,6 +116,13 @@ const backup = z.object({
       base: z.object({ snapshot: snapshotId, digest: z.string(), files: z.int().optional() }).optional(),
     })
     .optional(),
+  /**
+   * Lets the mover put busy folders into an overlay, if that costs at most as much as reading `limit` small files. The
+   * digest omits them. `previous` has the tree of the `last` copy, which is the result if nothing has changed.
+   */
+  busy: z
+    .object({ limit: z.number(), last: z.object({ snapshot: snapshotId, overlay }).optional() })
+    .optional(),
   /** Writes mapped pages back first. It fails on a file system where that proves nothing. */
   flush: z.boolean().optional(),
   /** Literal paths below the top directory. */
@@ -242,7 +249,7 @@ const putBack = z.object({
   /** Absolute, from the top of the volume. */
   path: z.string(),
   /** An undo names the restore whose replaced files return. */
-  source: z.union([z.object({ snapshot: snapshotId }), z.object({ undo: z.string() })]),
+  source: z.union([restore.pick({ snapshot: true, overlay: true }), z.object({ undo: z.string() })]),
   /** The repository that gets the replaced files. */
   keeper: connection,
 });
@@ -365,7 +372,7 @@ export const moverResult = z.discriminatedUnion('kind', [
     sweptTo: z.string().optional(),
     wasRepaired: z.boolean().optional(),
     sqlite: sqliteOutcome.optional(),
-    /** The consistent copies of SQLite files, which replace those in `snapshot`. */
+    /** Busy folders, or the consistent copies of SQLite files, which replace those in `snapshot`. */
     overlay: overlay.optional(),
     discard,
   }),

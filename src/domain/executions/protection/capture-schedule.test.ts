@@ -47,6 +47,16 @@ describe('nextCapture', () => {
     );
   });
 
+  it.each([1, 30])(
+    'leaves time for a whole copy after %i copies of only the busy folders',
+    (consecutiveSuccesses) => {
+      const [longestCopy, known] = [seconds(130), history({ consecutiveSuccesses })];
+
+      expect(known.now + plan({ ...known, longestCopy }).delay + longestCopy).toBeLessThan(known.rpo);
+      expect(plan({ ...known, longestCopy: known.rpo })).toEqual(plan(known));
+    },
+  );
+
   it('staggers scenarios with the same RPO, without making any late', async () => {
     await fc.assert(
       fc.property(fc.double({ min: 0, max: 1, noNaN: true }), fc.nat(20), (spread, consecutiveFailures) => {

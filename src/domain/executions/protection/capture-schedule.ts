@@ -23,6 +23,8 @@ export interface CaptureHistory extends PastCaptures {
   readonly spread: number;
   /** The part of a capture in which it only waits for its snapshots. Default: 0. */
   readonly snapshotWait?: Millis | undefined;
+  /** How long a volume's next copy may take, even if recent captures were faster. */
+  readonly longestCopy?: Millis | undefined;
   readonly now: Tick;
 }
 
@@ -192,9 +194,9 @@ const waitFor = (target: number, passed: Millis): Millis => millis(Math.max(0, t
  * Returns the duration to plan for. Captures that took longer than the RPO are ignored, except for the last one,
  * because another like them would breach the RPO no matter when it started.
  */
-function expectedDuration({ rpo, durations }: CaptureHistory, last: Millis): Millis {
-  const withinRpo = durations.filter((duration) => duration <= rpo * (1 - MARGIN));
-  return millis(Math.max(last, usualDuration(withinRpo)));
+function expectedDuration({ rpo, durations, longestCopy = millis(0) }: CaptureHistory, last: Millis): Millis {
+  const fits = (duration: Millis): boolean => duration <= rpo * (1 - MARGIN);
+  return millis(Math.max(last, usualDuration(durations.filter(fits)), fits(longestCopy) ? longestCopy : 0));
 }
 
 /** At most half of the time is spent working. If the RPO requires it, the wait for snapshots counts as a pause. */

@@ -36,7 +36,12 @@ export const volumePath = z
   .refine((path) => path.split('/').every((name) => !['', '.', '..'].includes(name)));
 
 /** A second snapshot that has these paths, which the first lacks. A volume is complete only with both. */
-export const overlay = z.object({ snapshot: snapshotId, paths: z.array(volumePath).min(1) });
+export const overlay = z.object({
+  snapshot: snapshotId,
+  paths: z.array(volumePath).min(1),
+  /** The paths are folders that keep changing. Otherwise they belong to a database. */
+  isBusy: z.literal(true).optional(),
+});
 
 export const SAMPLE_SIZE = 32;
 

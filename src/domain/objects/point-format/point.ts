@@ -109,7 +109,7 @@ export const resticCopy = z.object({
   /** Path below `antipode/volumes/`. */
   repository: z.string().regex(/^[a-z0-9][-a-z0-9.]*\/[a-z0-9][-a-z0-9.]*$/),
   snapshot: z.string().regex(/^[0-9a-f]{64}$/),
-  /** The log of a database's online backup. The database refuses to start from `snapshot` alone. */
+  /** Busy folders, or the log of a database's online backup. The database refuses to start from `snapshot` alone. */
   overlay: overlay.optional(),
   /**
    * If later copies may add only a log to the files of `snapshot`: the digest of those that no log restores, when they
@@ -125,7 +125,7 @@ export const resticCopy = z.object({
   /** A copy of files has `root`, and a copy of a device has `blocks`. Earlier releases thus refuse the latter. */
   root: rootDirectory.optional(),
   blocks: blockCopy.optional(),
-  /** How long it took, if it was built on an earlier copy. */
+  /** How long it took, if it was built on an earlier copy. With busy folders: at least as long as the last whole copy. */
   millis: z.int().optional(),
   bytes: z.int(),
   bytesUploaded: z.int(),

@@ -87,6 +87,8 @@ export interface Backup {
 const MMAP_WINDOW = minutes(2);
 /** Retention keeps the point that made a snapshot for as long as the newest point uses it. */
 const REUSE_FOR = minutes(60);
+/** With fewer files, a whole copy takes about as long as starting restic for an overlay of busy folders. */
+const BUSY = { minFiles: 20_000, share: 1 / 20 };
 
 /** @returns the copy, or the cause and the fix. @throws KubeError, StoreError */
 export function backUp(
@@ -124,9 +126,12 @@ export function backUp(
       overlay === undefined && parent !== undefined
         ? await surveyRepository({ repository, last: parent.restic, waiting }, access, signal)
         : {};
+    const tagging = { ...survey, store: mover.store, point: context.point };
+    const { busy, kept } = await planBusy(request, tagging, startedAt, signal);
+    const prepared = { ...request, ...survey, busy, kept, startedAt, plan, placement, access, context };
     const copy = async (wanted?: BackupOperation['integrity']) => {
       const integrity = wanted === 'Check' && survey.state !== undefined ? undefined : wanted;
-      const attempt = { ...request, ...survey, integrity, startedAt, plan, placement, access, context };
+      const attempt = { ...prepared, integrity };
       return (
         (await runIfWaiting(attempt, signal)) ??
         withCleanup(access, selector, signal, () => run(attempt, signal))
@@ -134,6 +139,8 @@ export function backUp(
     };
     // The first part of an online backup has just checked the repository.
     const result = await (overlay === undefined ? withHealing(mover, repository, signal, copy) : copy());
+    const isKept = typeof result === 'object' && result.kind === 'BackedUp' && result.snapshot === kept;
+    if (kept !== undefined && !isKept) await mover.store.remove(snapshotKey(repository, kept), signal);
     if (typeof result === 'string') return result;
     // Deleting its file is all that `restic forget` does, and needs no exclusive lock this way.
     for (const snapshot of 'discard' in result ? (result.discard ?? []) : [])
@@ -161,7 +168,7 @@ export function backUp(
     const damage = await readBackIfDue(copied, access, context, signal);
     if (damage !== undefined) return explain(damage);
     if (base !== undefined) {
-      const own = await retagSnapshot(base, { ...survey, store: mover.store, point: context.point }, signal);
+      const own = await retagSnapshot(base, tagging, signal);
       if (own === undefined) return 'the snapshot of its base cannot be read';
       const replay = base.replay && { ...base.replay, bytes: request.logged?.bytes ?? 0 };
       const changed = { snapshot: own, sameAs: contentIdOf(base), replay, bytesUploaded, millis };
@@ -180,13 +187,14 @@ export function backUp(
       parent?.restic.overlay === undefined &&
       isDeepStrictEqual(root, parent?.restic.root);
     if (isReused && survey.state !== undefined) waiting?.confirmed.add(survey.state);
+    const { digest } = result;
+    const earlier = result.overlay && (isKept || isReused) ? parent?.restic : undefined;
+    const at = earlier?.origin?.at ?? toRfc3339(startedAt);
     const origin = isReused
       ? parent.restic.origin
-      : result.digest !== undefined && {
-          digest: result.digest,
-          point: context.point,
-          at: toRfc3339(startedAt),
-        };
+      : digest !== undefined && { digest, point: context.point, at };
+    // Any copy may be a whole one, so the schedule must leave time for that.
+    const took = Math.max(millis, earlier?.millis ?? 0);
     const restic = {
       repository,
       snapshot,
@@ -198,7 +206,7 @@ export function backUp(
       ...(plan === undefined
         ? { root }
         : { blocks: await recordBlocks(plan, { result, pass, startedAt }, request, mover, signal) }),
-      ...(parent !== undefined && !request.isFullRead && result.wasRepaired !== true && { millis }),
+      ...(parent !== undefined && !request.isFullRead && result.wasRepaired !== true && { millis: took }),
       bytes,
       bytesUploaded,
       ...(result.sample && { sample: result.sample }),
@@ -211,7 +219,8 @@ export function backUp(
   });
 }
 
-interface Attempt extends BackupRequest, Pick<BackupOperation, 'integrity'>, Survey {
+interface Attempt extends BackupRequest, Pick<BackupOperation, 'integrity' | 'busy'>, Survey {
+  readonly kept?: string | undefined;
   readonly startedAt: Instant;
   readonly plan: BlockPlan | undefined;
   readonly placement: Placement;
@@ -305,6 +314,7 @@ async function run(request: Attempt, signal: AbortSignal): Promise<MoverResult |
 }
 
 type FileRequest = OnlinePart &
+  Pick<Attempt, 'busy' | 'kept'> &
   Pick<Attempt, 'parent' | 'exclude' | 'clone' | 'isFullRead' | 'mayReuse' | 'isStored' | 'integrity'> & {
     readonly readAhead?: BackupOperation['parent'];
   };
@@ -315,7 +325,8 @@ export function fileOperation(request: FileRequest, now: Instant) {
     return {
       kind: 'Backup' as const,
       parent: parentOf(request, now),
-      previous: parent?.restic.snapshot,
+      previous: request.kept ?? parent?.restic.snapshot,
+      busy: request.busy,
       reuse: reuseOf(request, now),
       exclude: [...exclude, ...omit],
       logged: logged && {
@@ -343,9 +354,29 @@ export function fileOperation(request: FileRequest, now: Instant) {
   };
 }
 
-function reuseOf({ mayReuse, parent, isStored, integrity }: FileRequest, now: Instant) {
-  const { digest, at: savedAt = '' } = parent?.restic.origin ?? {};
-  const isUsable = integrity !== 'Repair' && Math.abs(now - (fromRfc3339(savedAt) ?? 0)) < REUSE_FOR;
+/** `kept` is this point's own snapshot of the parent's tree. The overlay's tag names it, so it must exist first. */
+async function planBusy(
+  { mayReuse, parent, clone }: BackupRequest,
+  tagging: Parameters<typeof retagSnapshot>[1],
+  now: Instant,
+  signal: AbortSignal,
+): Promise<Pick<Attempt, 'busy' | 'kept'>> {
+  const [last, files = 0] = [parent?.restic, parent?.restic.sample?.files];
+  // Every file of a clone with new inodes counts as changed.
+  if (mayReuse !== true || files < BUSY.minFiles || clone?.properties.clone === 'FileCopy') return {};
+  const busy = { limit: files * BUSY.share };
+  if (last?.overlay?.isBusy !== true || !isRecent(parent, now)) return { busy };
+  const kept = await retagSnapshot(last, tagging, signal);
+  return { kept, busy: kept ? { ...busy, last: { snapshot: last.snapshot, overlay: last.overlay } } : busy };
+}
+
+const isRecent = (copy: EarlierCopy | undefined, now: Instant): boolean =>
+  Math.abs(now - (fromRfc3339(copy?.restic.origin?.at ?? '') ?? 0)) < REUSE_FOR;
+
+function reuseOf({ mayReuse, parent, isStored, integrity, kept }: FileRequest, now: Instant) {
+  // A pre-filled volume would take the same snapshot with another overlay for the one that it has.
+  const digest = parent?.restic.overlay && kept === undefined ? undefined : parent?.restic.origin?.digest;
+  const isUsable = integrity !== 'Repair' && isRecent(parent, now);
   return mayReuse === true ? { ...(isUsable && { digest, isStored }) } : undefined;
 }
 
