@@ -1,7 +1,8 @@
 # MySQL, MariaDB and Galera.
 #
 # InnoDB recovers from an atomic snapshot as from a power failure, so a snapshot locks only the tables that have no
-# crash recovery. A file copy needs MariaDB's backup stages or MySQL's global read lock. All locks end with the session.
+# crash recovery. Without a snapshot, mariadb-backup or MySQL's clone plugin writes an online copy to the PVC. Where that
+# would lose something, a file copy needs MariaDB's backup stages or MySQL's global read lock. All locks end with the session.
 # Replicas are copied before their primary, so none is ahead. Galera is rebuilt from one member, because its
 # grastate.dat does not show which rows a running server's copy has.
 #
@@ -41,6 +42,172 @@ paths: |
   fragile=$(sql -e "SELECT 1 FROM information_schema.tables
     WHERE engine IN ('MyISAM', 'ARCHIVE', 'CSV') AND table_schema NOT IN ('mysql', 'information_schema') LIMIT 1")
   [ -z "$fragile" ] || needs_lock
+  # A container that was killed has left its local copy. A script that still runs gives up without the file `alive`.
+  remove() { rm -f "$1"/.antipode-copy.*/alive || :; rm -rf "$1"/.antipode-copy.* || :; }
+  each "$(printf '%s\n' "$MOUNTS" "${folders%%[[:cntrl:]]*}/mysql")" remove
+  offer_local_copy
+# Builds an image of the whole PVC: the tables from the server's own backup, and every other file as it is.
+backup: |
+  data=$(printf '%s\n' "$PATHS" | sort -u)
+  above() { case $data/ in "$1"/*) printf '%s\n' "$1" ;; esac; }
+  mount=$(each "$MOUNTS" above | sort | tail -n 1)
+  cd "$mount"
+  inner=.${data#"$mount"}
+  session sql
+  send 'SET lock_wait_timeout = 10;'
+  is() { reply=; send "SELECT 1 FROM DUAL WHERE $1;"; [ -n "$reply" ]; }
+  refuse() { ! is "$1" || fail "$2"; }
+  has() { printf 'EXISTS (SELECT 1 FROM %s)' "$1"; }
+  plugin() { has "information_schema.plugins WHERE plugin_status = 'ACTIVE' AND ($1)"; }
+  elsewhere() { echo "CONCAT(TRIM(TRAILING '/' FROM IFNULL($1, '')), '/') NOT IN ('/', './', @@datadir)"; }
+  only_innodb() {
+    refuse "$(has "information_schema.tables WHERE engine NOT IN ('InnoDB', 'MEMORY')
+      AND table_schema NOT IN ('mysql', 'sys', 'information_schema', 'performance_schema')")" 'some tables do not use InnoDB'
+  }
+  refuse "$(elsewhere @@innodb_data_home_dir) OR $(elsewhere @@innodb_log_group_home_dir) OR $(elsewhere @@innodb_undo_directory)" \
+    'InnoDB has files outside the data folder'
+  tool= logs=
+  case $version in
+    5.* | 10.[0-3].*) fail 'the server is too old' ;;
+    *MariaDB*)
+      reply=; send "SHOW GLOBAL VARIABLES LIKE 'wsrep_on';"
+      case $reply in *ON) fail 'it is a member of a Galera cluster' ;; esac
+      tool=$(program mariadb-backup mariabackup 2>/dev/null) || fail 'the container has no mariadb-backup'
+      refuse "$(plugin "plugin_type = 'ENCRYPTION' OR plugin_name = 'ROCKSDB'")" 'it has a plugin for encryption or RocksDB'
+      [ -f "$data/aria_log_control" ] || fail "Aria's log is outside the data folder"
+      refuse "@@log_bin AND (LOCATE(@@datadir, @@log_bin_basename) <> 1 OR LOCATE(@@datadir, @@log_bin_index) <> 1)" \
+        'its binary log is outside the data folder'
+      # mariadb-backup copies only the redo log that is on disk.
+      refuse '@@log_bin AND @@innodb_flush_log_at_trx_commit NOT IN (1, 3)' \
+        'its binary log could be ahead of the tables. Set innodb_flush_log_at_trx_commit=1'
+      # Any folder directly in the data folder would appear as a database.
+      parent=$data/mysql memory=128 replica='ALL SLAVES' ;;
+    *)
+      refuse @@log_bin 'a clone would lack the binary log'
+      is "$(plugin "plugin_name = 'clone'")" || fail 'the clone plugin is not loaded'
+      refuse "@@log_output LIKE '%TABLE%'" 'a clone would lack the log tables'
+      refuse "$(has "information_schema.innodb_tablespaces WHERE encryption = 'Y'") OR @@innodb_redo_log_encrypt" 'it encrypts tablespaces'
+      refuse "$(has "information_schema.files WHERE file_name NOT LIKE './%' AND LOCATE(@@datadir, file_name) <> 1")" \
+        'InnoDB has files outside the data folder'
+      refuse "$(plugin "plugin_name = 'wsrep' OR plugin_name = 'group_replication'")" 'it is a member of a cluster'
+      [ "$inner" != . ] || fail 'a clone must be outside the data folder, which is the top folder of the PVC'
+      parent=$mount memory=64 replica=REPLICA
+      case $version in 8.0.*) replica=SLAVE ;; esac ;;
+  esac
+  reply=; send "SHOW $replica STATUS;"
+  [ -z "$reply" ] || fail 'it is a replica, and the copy would lack its position'
+  only_innodb
+
+  # Of the server's own working files, the image has only those that belong to its backup.
+  list() { find . -xdev \( -path ./lost+found -o -name '.antipode-copy.*' -o -path "$inner/#innodb_*" -o -path "$inner/#ib_*" \
+    -o -path "$inner/#clone" \) -prune -o ! -path . \( "$@" \) -print; }
+  table_file='(\.(ib[du]|frm|par|opt|TR[GN]|sdi|MA[DI]|MY[DI]|CS[MV])|/#sql.*)$'
+  linked() { [ ! -d "$1" ] || printf '%s\n' "$1"; }
+  odd=$(list -name '*.isl' -o -name '*.ibb' -o -name '*[[:cntrl:]]*'; each "$(list -type l)" linked
+    [ "$(id -u)" = 0 ] || list ! -user "$(id -u)")
+  [ -z "$odd" ] || fail "it cannot be copied with its owner and links: $mount/${odd%%[[:cntrl:]]*}"
+  [ "$(list ! -type s | grep -cvE "$table_file")" -le 1000 ] || fail 'the PVC has more than 1000 other files and folders'
+
+  # has_room KIB MIB: a fifth of the disk stays free, and the container does not reach its memory limit.
+  has_room() {
+    set -- "$1" "$2" $(df -Pk . | tail -n 1)
+    [ $(($6 - $1)) -gt $(($4 / 5)) ] || fail 'less than a fifth of the PVC would stay free. Enlarge it'
+    limit=$(cat /sys/fs/cgroup/memory.max /sys/fs/cgroup/memory/memory.limit_in_bytes 2>/dev/null | head -n 1)
+    used=$(cat /sys/fs/cgroup/memory.stat /sys/fs/cgroup/memory/memory.stat 2>/dev/null | sed -nE 's/^(anon|total_rss) //p')
+    case $limit in [0-9]*)
+      [ $(((limit - ${used:-0}) / 1048576)) -gt "$2" ] || fail "the container has less than $2 MiB of free memory. Raise its limit"
+    esac
+  }
+  size=$(du -skx . 2>/dev/null | cut -f 1)
+  has_room $((size + size / 8)) "$memory"
+
+  exec 7<&0
+  cat <&7 >/dev/null 8>&- 9<&- &
+  listener=$! worker= work=
+  release() {
+    for pid in $worker $listener; do { kill -KILL $pid; wait $pid; } 2>/dev/null; done
+    # A clone outlives its client.
+    tries=0
+    while [ -n "$worker" ] && [ -z "$tool" ] && [ $((tries += 1)) -lt 100 ]; do
+      clone=$(sql -e "SELECT id FROM information_schema.processlist WHERE info LIKE 'CLONE%${work##*/}%'") && [ -n "$clone" ] || break
+      sql -e "KILL $clone"
+      sleep 0.2
+    done
+    [ -z "$work" ] || rm -rf "$work" || { sleep 1; rm -rf "$work"; }
+  }
+  work=$(mktemp -d "$parent/.antipode-copy.XXXXXX")
+  : >"$work/alive"
+  started=$(stat -c %Z "$work/alive") owner=$(stat -c %u:%g "$data") image=$work/image copy=$work/image/$inner
+  own() { [ "$(id -u)" != 0 ] || chown -R "$owner" "$work"; }
+  mkdir -p "${copy%/*}"
+  own
+  is_wanted() {
+    [ -e "$work/alive" ] || fail 'its local copy was removed'
+    has_room 0 16
+    kill -0 $listener 2>/dev/null || { listener=; return 1; }
+  }
+  # watched COMMAND...: ends it if production would suffer, or the operator is gone
+  watched() {
+    "$@" >"$work/log" 2>&1 7<&- 8>&- 9<&- &
+    worker=$! waits=0
+    while kill -0 $worker 2>/dev/null; do
+      is_wanted || fail 'the capture has ended'
+      if is "$(has "information_schema.processlist WHERE state = 'Waiting for backup lock'")"; then waits=$((waits + 1)); else waits=0; fi
+      [ $waits -lt 12 ] || fail 'a statement waited 3s for the backup lock'
+      sleep 0.25
+    done
+    wait $worker || fail "$(grep -iE 'error|fail' "$work/log" | tail -n 2; tail -n 1 "$work/log")"
+    worker=
+  }
+  # A table that is missing from the backup and has changed since it started was created or renamed after it.
+  add_other_files() {
+    list ! -type d ! -type s >"$work/files"
+    while IFS= read -r file; do
+      [ ! -e "$image/$file" ] || continue
+      case ${file#"$inner"/} in ibtmp* | ib_logfile* | aria_log.* | ddl*.log | undo*_trunc.log) continue ;; esac
+      if [ "${file#"$inner"/}" != "$file" ] && printf '%s\n' "$file" | grep -qE "$table_file"; then
+        [ "$(stat -c %Z "$file")" -lt "$started" ] || continue
+      fi
+      cp -a "$file" "$image/$file" || [ ! -e "$file" ]
+    done <"$work/files"
+  }
+  add_folder() {
+    mkdir -p "$image/$1"
+    chown "$(stat -c %u:%g "$1")" "$image/$1"
+    chmod "$(stat -c %a "$1")" "$image/$1"
+  }
+  folders=$(list -type d | sort)
+  if [ -n "$tool" ]; then
+    reply=; send 'SELECT @@socket;'
+    socket=$reply
+    reply=; send "SELECT IF(@@log_bin, @@log_bin_index, '/dev/null');"
+    index=$reply logs=$(cat "$reply")
+    copy=${copy%/.}
+    # Commits wait until it has read the end of the redo log, which it would otherwise do once a second.
+    watched "$tool" --no-defaults --backup $address --socket="$socket" --user="$user" --log-copy-interval=20 \
+      --databases-exclude=lost+found --target-dir="$copy"
+    position=$(cat "$copy"/*_binlog_info 2>/dev/null | cut -f 2)
+    watched "$tool" --defaults-file="$copy/backup-my.cnf" --prepare --use-memory=32M --target-dir="$copy"
+    rm -f "$copy"/xtrabackup_* "$copy"/mariadb_backup_* "$copy/backup-my.cnf"
+  else
+    watched sql -e "CLONE LOCAL DATA DIRECTORY = '$image/${inner#./}'"
+  fi
+  own
+  each "$folders" add_folder
+  watched add_other_files
+  [ "$(list -type d | sort)" = "$folders" ] || fail 'a database was created or dropped during the copy'
+  only_innodb
+  if [ -n "$logs" ]; then
+    # The server recovers its GTIDs from the last file only while that is marked as open.
+    [ "$(cat "$index")" = "$logs" ] || fail 'the binary log was rotated or purged during the copy'
+    last=$(cd "$data" && readlink -f "$(printf '%s\n' "$logs" | tail -n 1)")
+    [ "$position" -le "$(wc -c <"$image${last#"$mount"}")" ] || fail 'the backup has no position in the binary log'
+    truncate -s "$position" "$image${last#"$mount"}"
+  fi
+  printf '%s\n' "copy $image" antipode-held
+  # The session ends when the server shuts down. Proxies close a connection that stays silent.
+  while is_wanted; do send 'DO 0;'; echo; sleep 0.25; done
+  [ -e "$work/alive" ] || fail 'its local copy was removed'
 # Unless innodb_flush_log_at_trx_commit is 1, MariaDB ignores the statement, and flushes once a second.
 flush: |
   sql -e 'FLUSH LOCAL ENGINE LOGS'

@@ -27,6 +27,9 @@ warn() { printf 'antipode-warning %s\n' "$(redacted "$*")" >&5; }
 # needs_lock: in the script `paths`, requests `hold` even for an atomic snapshot
 needs_lock() { echo antipode-needs-lock >&5; }
 
+# offer_local_copy: in the script `paths`, requests `backup` with MODE=Local before `hold`, which runs only if that fails
+offer_local_copy() { echo antipode-local-copy >&5; }
+
 # report_other_files PATHS: in the script `paths`, reports whether the PVCs have files outside these paths, apart from
 # hidden ones such as a shell's history. A folder that cannot be listed counts as such a file.
 report_other_files() (

@@ -7,11 +7,11 @@ import { databaseProfile } from '../../src/api/v1alpha1/dr-scenario-databases.ts
 /** @throws if a profile is invalid */
 export function builtInProfilesModule(folder: string): string {
   const read = (name: string): string => readFileSync(join(folder, name), 'utf8');
+  // A command is part of the URL of an exec request, which proxies limit in length.
   const profiles = readdirSync(folder)
     .filter((name) => name.endsWith('.yaml'))
     .toSorted()
-    .map((name) => databaseProfile.strict().parse(load(read(name))));
-  // A command is part of the URL of an exec request, which proxies limit in length.
+    .map((name) => databaseProfile.strict().parse(load(read(name).replaceAll(/^ *#.*\n/gm, ''))));
   const script = (name: string): string => JSON.stringify(read(name).replaceAll(/^ *(#.*\n|\n)?/gm, ''));
   const manualSteps = profiles.flatMap(({ name, manualStep }) => (manualStep ? { name, manualStep } : []));
   return `// Generated from profiles/ by \`make crds\`. Do not edit.

@@ -53,6 +53,8 @@ const MAX_BYTES = { paths: 1000, withRoot: 2500 };
 
 export interface BackupPlace extends SqlitePlace {
   readonly onWarning: (message: string) => void;
+  /** A name for `volume` that the application cannot redirect. */
+  readonly pinned?: string;
 }
 
 /** `omitted` has the busy folders, which the snapshot lacks. */
@@ -84,7 +86,9 @@ export async function backUp(operation: BackupOperation, place: BackupPlace): Pr
   const problem = isSmall ? undefined : await checking;
   if (problem !== undefined) return problem;
   const skipped = [...source.skipped, ...omitted];
-  const cwd = hasEntriesToStore({ root: volume, skipped }) ? volume : placeholderIn(place.scratch);
+  const cwd = hasEntriesToStore({ root: volume, skipped })
+    ? (place.pinned ?? volume)
+    : placeholderIn(place.scratch);
   const args = [
     '.',
     ...skipped.map((name) => excludeOption(join(volume, name))),
@@ -251,7 +255,7 @@ export async function resultOf(
   };
 }
 
-async function rootOf({ volume, onWarning }: BackupPlace) {
+export async function rootOf({ volume, onWarning }: BackupPlace) {
   const { uid, gid, mode } = statSync(volume);
   const attributes = await readAttributes(volume).catch((error: unknown) => {
     onWarning(`the attributes of the top directory are not copied: ${String(error)}`);

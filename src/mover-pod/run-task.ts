@@ -4,6 +4,7 @@ import { readFileSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseJson } from '../api/fields.ts';
 import {
+  type BackupOperation,
   bucketTask,
   failure,
   type MoverResult,
@@ -13,6 +14,7 @@ import {
 } from '../domain/data/mover/task.ts';
 import { copyBucket } from './bucket/copy.ts';
 import { checkSlice, repairAround } from './check.ts';
+import { backUpLocalCopy } from './local-copy.ts';
 import { unlessOnlyLogged } from './logged.ts';
 import { backUpWithCopies, saveOverlay } from './overlay.ts';
 import { prune, unlessStaleIndex, withCurrentIndex } from './prune.ts';
@@ -59,11 +61,13 @@ export async function runTask(
   }
   if (operation.kind === 'BackupOverlay') return saveOverlay(operation, place);
   if (operation.kind === 'Backup') {
-    const copyWithoutParent = () => backUpWithCopies({ ...operation, parent: undefined }, place);
+    const copy = (one: BackupOperation) =>
+      one.from === undefined ? backUpWithCopies(one, place) : backUpLocalCopy(one, one.from, place);
+    const copyWithoutParent = () => copy({ ...operation, parent: undefined });
     return unlessOnlyLogged(operation, place, () =>
       operation.integrity === 'Repair'
         ? repairAround(copyWithoutParent, { ...place, abandoned: operation })
-        : withCurrentIndex(() => backUpWithCopies(operation, place), restic),
+        : withCurrentIndex(() => copy(operation), restic),
     );
   }
   const seed = (): Promise<void> =>

@@ -8,7 +8,7 @@ import { z } from 'zod';
 import { parseHealth } from '../../src/domain/data/databases/health.ts';
 import { galera } from '../databases/engines/galera.ts';
 import { mongodb } from '../databases/engines/mongodb.ts';
-import { mariadb, mysql } from '../databases/engines/mysql.ts';
+import { durableMariadb, mysql, mysqlWithClone } from '../databases/engines/mysql.ts';
 import { patroni } from '../databases/engines/patroni.ts';
 import { postgresql } from '../databases/engines/postgresql.ts';
 import { rabbitmq } from '../databases/engines/rabbitmq.ts';
@@ -28,18 +28,18 @@ const ENGINES = {
   sqliteWal,
   sqliteRollback,
   mysql,
-  mariadb,
+  mysqlWithClone,
+  mariadb: durableMariadb,
   galera,
   mongodb,
   redis,
   rabbitmq,
 };
-/** The profiles whose files the mover copies online. It runs for real, because it takes part in their locking. */
-const COPIED_ONLINE = new Set(['postgresql', 'sqlite']);
 const VARIANT = { shell: 'dash', tls: false } as const;
-/** A cloud takes seconds to confirm a snapshot, and a mover Pod to start. Any lock lasts that much longer. */
+/** A cloud takes seconds to confirm a snapshot. Any lock lasts that much longer. */
 const LATENCY_MILLIS = 3000;
 const LIMIT_MILLIS = 1000;
+const MYSQL_LIMIT_MILLIS = 250;
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -66,12 +66,9 @@ async function measure(
   mode: Mode,
 ): Promise<readonly Figure[]> {
   // The harness's snapshot would suspend the server, which storage does not.
-  const copy = async (member: Container) => {
-    await sleep(LATENCY_MILLIS);
-    return mode === 'Snapshot' ? {} : member.copyFiles();
-  };
-  const method =
-    mode === 'Files' && COPIED_ONLINE.has(engine.profile) ? { mover: new LocalMover(site) } : { copy };
+  const copy = () => sleep(LATENCY_MILLIS, {});
+  // The real mover reads the files, because it decides how long a lock lasts.
+  const method = mode === 'Files' ? { mover: new LocalMover(site) } : { copy };
   const faults: string[] = [];
   const roles = new Set([await rolesOf(engine, members)]);
   let [during, without] = [0, 0];
@@ -81,15 +78,22 @@ async function measure(
     during = Math.max(during, busy.longest);
     without = Math.max(without, idle.longest);
     if (busy.result.volumes.some(({ databases }) => databases === undefined)) faults.push('no profile ran');
+    if (engine.modes[mode] === 'online' && mode === 'Files' && engine.profile === 'mysql')
+      faults.push(
+        ...busy.result.volumes.flatMap(({ databases = [] }) =>
+          databases.flatMap(({ warnings = [] }) => warnings),
+        ),
+      );
     faults.push(...busy.result.problems, ...busy.errors, ...idle.errors);
     roles.add(await rolesOf(engine, members));
   }
   for (const fault of new Set(faults)) console.error(fault);
   const hasLimit = mode === 'Snapshot' || engine.modes[mode] === 'online';
+  const limit = mode === 'Files' && engine.profile === 'mysql' ? MYSQL_LIMIT_MILLIS : LIMIT_MILLIS;
   return [
     { what: 'longest write without captures', value: without, unit: 'ms' },
     { what: 'longest write during captures', value: during, unit: 'ms' },
-    { what: 'difference', value: during - without, unit: 'ms', ...(hasLimit && { limit: LIMIT_MILLIS }) },
+    { what: 'difference', value: during - without, unit: 'ms', ...(hasLimit && { limit }) },
     { what: 'failed writes and capture problems', value: faults.length, unit: '', limit: 0 },
     { what: 'leader changes', value: roles.size - 1, unit: '', limit: 0 },
     {

@@ -1,7 +1,16 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { parseHealth } from '../../src/domain/data/databases/health.ts';
-import { mariadb, mysql, PASSWORD, PLAIN, serverSpec, sql, sqlCommand } from './engines/mysql.ts';
+import {
+  mariadb,
+  mysql,
+  mysqlWithClone,
+  PASSWORD,
+  PLAIN,
+  serverSpec,
+  sql,
+  sqlCommand,
+} from './engines/mysql.ts';
 import { capture, finishRestore, script } from './harness/capture.ts';
 import { startWriter } from './harness/client.ts';
 import type { Container, Volumes } from './harness/container.ts';
@@ -10,6 +19,7 @@ import { Site } from './harness/site.ts';
 
 sharedCases(mariadb);
 sharedCases(mysql);
+sharedCases(mysqlWithClone);
 
 test('MariaDB has flushed its redo log before each copy, and keeps its settings', async () => {
   await using site = await Site.create();

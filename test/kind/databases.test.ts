@@ -50,7 +50,11 @@ async function isProtected(deployment: Deployment): Promise<void> {
     name,
     own.map(({ consistency, pausedMillis = 0 }) => `${consistency}, paused ${pausedMillis} ms`),
   );
-  expect(own.map(({ database }) => database)).toEqual(Array.from({ length: replicas }, () => ({ profile })));
+  const locked = { warning: expect.stringContaining('no mariadb-backup') };
+  const fallback = name === 'mysql-local' && locked;
+  expect(own.map(({ database }) => database)).toEqual(
+    Array.from({ length: replicas }, () => ({ profile, ...fallback })),
+  );
   expect(own.some(({ pausedMillis = 0 }) => pausedMillis > 0)).toBe(name === 'mysql-local');
   const needsNothing = hasSnapshots && ['etcd', 'postgresql', 'rabbitmq', 'sqlite'].includes(profile);
   expect(new Set(own.map(({ consistency }) => consistency))).toEqual(

@@ -41,6 +41,21 @@ export const SAFEGUARDS: Record<string, Safeguard> = {
       },
     ],
   },
+  'local-copy': {
+    description: "Discarding a database's local copy if its script ended while the mover read it",
+    edits: [
+      {
+        file: 'src/replication/databases/online-backup.ts',
+        from: 'member.isGuarded ? stored',
+        to: 'true ? stored',
+      },
+      {
+        file: 'src/replication/databases/database-capture.ts',
+        from: 'member && isWorse',
+        to: 'member && false',
+      },
+    ],
+  },
   drain: {
     description: 'Letting the replicas catch up before a move stops their primary',
     edits: [

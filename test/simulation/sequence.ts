@@ -46,8 +46,8 @@ const setupSchema = z.strictObject({
   database: z.enum(['none', 'cluster']).default('none'),
   /** With `operator`, each restored member starts as a primary, and any may win. Only stored sequences choose it. */
   election: z.enum(['fixed', 'operator']).default('fixed'),
-  /** With `online`, its profile has the script `backup` instead of `hold`. With `logged`, that keeps its log. */
-  backups: z.enum(['locked', 'online', 'logged']).default('locked'),
+  /** With `online`, its profile has the script `backup` instead of `hold`. With `logged`, that keeps its log. With `local`, it makes a local copy, and `hold` is the fallback. */
+  backups: z.enum(['locked', 'online', 'logged', 'local']).default('locked'),
   /** In seconds. Default: one that the storage holds easily. */
   rpo: z.enum(['easy', '60', '240', '3600']).default('easy'),
   /** An operator runs `login`. Its own scenario brings it to the recovery region, or it is prepared or missing there. */

@@ -46,7 +46,9 @@ export const databaseProfile = z.object({
     'Takes a lock and calls `held`, which returns when the copy has ended. It runs unless one atomic snapshot has all the data.',
   ),
   unlock: script.describe('Removes a lock that `hold` left behind. Fails while the database is locked.'),
-  backup: script.describe('Runs an online backup where there is no `hold` and no single snapshot.'),
+  backup: script.describe(
+    'Runs an online backup where there is no single snapshot, and either no `hold` or `paths` offers a local copy.',
+  ),
   holdForSnapshots: optionalBoolean.describe('Whether `hold` also runs for an atomic snapshot.'),
   holdPausesWrites: optionalBoolean.describe('Whether `hold` is reported as a pause. Default: true.'),
   maxHold: durationText('1s')

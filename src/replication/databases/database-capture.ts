@@ -2,7 +2,7 @@
  * Runs the database profiles of one capture, and records what they achieved for each PVC. A profile that fails does not
  * fail the capture, because a crash-consistent copy is better than none.
  *
- *   fingerprint, flush → in each round: (lock → snapshots → unlock → lock → other copies → unlock) → roles, fingerprint
+ *   fingerprint, flush → in each round: (local copies → lock → snapshots → unlock → lock → other copies → unlock) → roles, fingerprint
  */
 
 import { type Instant, toRfc3339 } from '../../domain/base/time.ts';
@@ -20,6 +20,7 @@ import {
   planCopies,
   type Stage,
 } from '../../domain/data/databases/copy-plan.ts';
+import type { LocalCopyFacts } from '../../domain/data/databases/local-copy.ts';
 import { isCopied as hasCopy } from '../../domain/data/volumes/storage.ts';
 import { pvcNameFromKey } from '../../domain/data/volumes/unprotected.ts';
 import type { PointVolume } from '../../domain/objects/point-format/point.ts';
@@ -107,9 +108,9 @@ export class DatabaseCapture {
     return this.#members.flatMap(({ stuckLock }) => stuckLock ?? []);
   }
 
-  /** The copy of an in-memory database is as old as its flush, however late the snapshot is taken. */
+  /** A local copy, or that of an in-memory database, is as old as its flush, however late it is read. */
   get dataAt(): Instant | undefined {
-    return this.#members.some(({ isSavedFromMemory }) => isSavedFromMemory) ? this.#flushedAt : undefined;
+    return this.#members.some(({ isAsOfFlush }) => isAsOfFlush) ? this.#flushedAt : undefined;
   }
 
   /** A capture that was killed may have left a lock, which must not wait for anything slow. */
@@ -136,6 +137,28 @@ export class DatabaseCapture {
     await this.#forEach(
       (member) => this.#roundsOf(member).first === round && this.#flushesInRound(member),
       (member) => member.flush(signal),
+    );
+  }
+
+  /** Runs before the round's locks, which must not wait for it, and before its snapshots, which must not be older. */
+  async copyLocally(
+    scenario: Pick<LocalCopyFacts, 'rpo' | 'hasHooks'>,
+    failed: Problems,
+    signal: AbortSignal,
+  ): Promise<void> {
+    await this.#forEach(
+      (member) =>
+        member.mustLock &&
+        member.database.offersLocalCopy === true &&
+        this.#roundsOf(member).first === this.#round &&
+        member.database.claims.every(
+          (claim) => this.#plan.copies.get(claim)?.isReadByMover && !failed.has(claim),
+        ),
+      (member) => {
+        const [claim = ''] = member.database.claims;
+        const bytes = this.#previous.find((volume) => volume.claim === claim)?.restic?.bytes ?? 0;
+        return member.copyLocally({ ...scenario, bytes, isShared: this.#on(claim).length > 1 }, signal);
+      },
     );
   }
 
@@ -235,7 +258,7 @@ export class DatabaseCapture {
         })),
       };
     const pauses = members.flatMap(({ pausedFor }) => pausedFor ?? []);
-    const dataAt = members.some(({ isSavedFromMemory }) => isSavedFromMemory) ? this.#flushedAt : undefined;
+    const dataAt = members.some(({ isAsOfFlush }) => isAsOfFlush) ? this.#flushedAt : undefined;
     const order = this.#plan.leads.has(volume.claim) && { order: this.roundOf(volume.claim) };
     return {
       ...volume,

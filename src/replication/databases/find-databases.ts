@@ -32,7 +32,10 @@ import { couldNotCheck, runScript } from './run-script.ts';
 
 /** With a `problem`, the profile cannot prepare the database for a copy. */
 interface Recognised
-  extends Pick<LockableMember, 'profile' | 'hasNoShell' | 'needsLock' | 'hasOtherFiles' | 'problem'> {
+  extends Pick<
+    LockableMember,
+    'profile' | 'hasNoShell' | 'needsLock' | 'hasOtherFiles' | 'offersLocalCopy' | 'problem'
+  > {
   readonly paths?: readonly string[];
   readonly warnings?: readonly string[];
   /** No command can run in the container. */
@@ -228,7 +231,8 @@ async function locateData(
     };
   const needsLock = result.lines.includes('antipode-needs-lock');
   const hasOtherFiles = result.lines.includes('antipode-other-files');
+  const offersLocalCopy = result.lines.includes('antipode-local-copy');
   return paths.length === 0
     ? undefined
-    : { profile, paths, needsLock, hasOtherFiles, warnings: warningsIn(result.lines) };
+    : { profile, paths, needsLock, hasOtherFiles, offersLocalCopy, warnings: warningsIn(result.lines) };
 }

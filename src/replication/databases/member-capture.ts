@@ -1,6 +1,6 @@
 /** Runs the scripts of a profile in one member of a database during a capture, and keeps their results. */
 import { truncate } from '../../api/truncate.ts';
-import type { Clock, Millis } from '../../domain/base/time.ts';
+import { type Clock, type Millis, millis, minutes } from '../../domain/base/time.ts';
 import {
   isOneSnapshot,
   mustLock,
@@ -9,7 +9,8 @@ import {
   type PvcCopies,
 } from '../../domain/data/databases/copy-plan.ts';
 import { commonItems, type Fingerprint, parseFingerprint } from '../../domain/data/databases/fingerprint.ts';
-import { BACKUP_LIMITS } from '../../domain/data/databases/online-backup.ts';
+import { type LocalCopyFacts, whyNoLocalCopy } from '../../domain/data/databases/local-copy.ts';
+import { BACKUP_LIMITS, locate, parsePaths } from '../../domain/data/databases/online-backup.ts';
 import { commandFor, type Script, scriptTimeout, warningsIn } from '../../domain/data/databases/profiles.ts';
 import type { PointDatabase } from '../../domain/objects/point-format/point.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
@@ -23,6 +24,8 @@ export interface CaptureDeps {
   readonly clock: Clock;
 }
 
+/** Starting a backup writes all changed buffers, or a local copy. */
+export const START_TIMEOUT = minutes(15);
 const MAX_WARNINGS = 5;
 const MAX_WARNING = 400;
 const NO_ONLINE_METHOD =
@@ -38,6 +41,8 @@ export class MemberCapture {
   /** Whether the lock lasted, or the online backup is complete. */
   isGuarded = false;
   pausedFor: Millis | undefined;
+  /** The folder of its PVC that the mover reads. The script `backup` keeps it, in place of a lock. */
+  localCopy: string | undefined;
   /** Set if a lock could not be removed: the cause and the fix. */
   stuckLock: string | undefined;
   /** Resolves when the hold has ended and the engine has been queried for its lock. Never rejects. */
@@ -75,11 +80,12 @@ export class MemberCapture {
   }
 
   get #heldScript(): Script {
-    return this.online === 'Ordered' ? 'backup' : 'hold';
+    return this.online === 'Ordered' || this.localCopy !== undefined ? 'backup' : 'hold';
   }
 
-  get isSavedFromMemory(): boolean {
-    return this.database.profile.inMemory === true && this.#isFlushed;
+  /** Its copy may lack the writes since its flush. */
+  get isAsOfFlush(): boolean {
+    return this.localCopy !== undefined || (this.database.profile.inMemory === true && this.#isFlushed);
   }
 
   get #isUnflushed(): boolean {
@@ -105,6 +111,26 @@ export class MemberCapture {
     this.#isFlushed = (await this.#required('flush', signal)) !== undefined;
   }
 
+  /** If this makes no copy, `lock` takes the lock as usual. */
+  async copyLocally(facts: LocalCopyFacts, signal: AbortSignal): Promise<void> {
+    const { database } = this;
+    const command = commandFor('backup', { ...database, mode: 'Local' });
+    if (command === undefined) return;
+    const request = { command, timeout: millis(Math.max(facts.rpo, START_TIMEOUT)), ...BACKUP_LIMITS };
+    const hold =
+      whyNoLocalCopy(database, facts) ?? (await startHold(database.target, request, this.#deps, signal));
+    if (typeof hold !== 'string') {
+      const location = locate(parsePaths('copy', hold.lines)[0] ?? '', database);
+      if (location?.path && database.claims.includes(location.claim)) {
+        this.localCopy = location.path;
+        return this.#follow(hold, signal);
+      }
+      await hold.release();
+    }
+    const cause = typeof hold === 'string' ? hold : 'the script backup named no folder of the PVC';
+    this.#warnings.add(`writes pause, because no online copy was made: ${cause}`);
+  }
+
   async lock(signal: AbortSignal): Promise<void> {
     const { profile, target, maxHold } = this.database;
     const isOrdered = this.online === 'Ordered';
@@ -112,7 +138,7 @@ export class MemberCapture {
       ...this.database,
       mode: isOrdered ? 'Ordered' : this.mode,
     });
-    if (command === undefined || this.#mayBeLocked) return;
+    if (command === undefined || this.#mayBeLocked || this.localCopy !== undefined) return;
     const remedy = `set a longer maxHold for ${profile.name} in spec.replication.databases.profiles, if the Pod's liveness probes allow it`;
     const request = {
       command,
@@ -126,6 +152,10 @@ export class MemberCapture {
       await this.#confirmUnlocked(false, signal);
       return;
     }
+    this.#follow(hold, signal);
+  }
+
+  #follow(hold: Hold, signal: AbortSignal): void {
     this.#hold = hold;
     // The lock of a script that was killed must not wait for the end of the copy.
     this.unlocked = hold.ended
@@ -181,7 +211,7 @@ export class MemberCapture {
     for (const warning of warningsIn(lines)) this.#warnings.add(warning);
     this.isGuarded = problem === undefined;
     if (problem !== undefined) this.problem = `script ${this.#heldScript}: ${problem}`;
-    else if (this.online === undefined && this.database.profile.holdPausesWrites !== false)
+    else if (this.#heldScript === 'hold' && this.database.profile.holdPausesWrites !== false)
       this.pausedFor = took;
     await this.#confirmUnlocked(problem !== undefined, signal);
   }

@@ -8,7 +8,7 @@ import { anObject } from '../../../test/support/objects.ts';
 import { silent } from '../../../test/support/silent-log.ts';
 import { directoryStore } from '../../../test/support/store/directory-store.ts';
 import { aKey, keyringOf } from '../../../test/support/store/keyring.ts';
-import { parseJson, textAt } from '../../api/fields.ts';
+import { fieldsAt, parseJson, textAt } from '../../api/fields.ts';
 import { drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { millis } from '../../domain/base/time.ts';
 import { DETECT_SCRIPT, HOLD_SCRIPT } from '../../domain/data/databases/built-in.ts';
@@ -58,10 +58,12 @@ const clock: typeof systemClock = {
 };
 const CONSISTENT: PointVolume = { claim: KEY, strategy: 'Mover', reason: '', consistency: 'Application' };
 
+const MARIADB = 'process mariadbd';
+
 type Task = MoverTask['operation'] & { readonly during: readonly string[] };
 
 /** A region whose mover Pods end at once. Each task is recorded with the modes of `backup` that were held. */
-async function aRegion({ detected = 'process postgres', failing = '', result = {} }) {
+async function aRegion({ detected = 'process postgres', failing = '', result = {}, user = pod, local = '' }) {
   const [tasks, held]: [Task[], Set<string>] = [[], new Set()];
   const kinds = { '': ['Pod', 'Secret', 'ConfigMap', 'PersistentVolume', 'PersistentVolumeClaim'] };
   const memory = memoryCluster('eu-west', kinds, (key) => {
@@ -82,7 +84,7 @@ async function aRegion({ detected = 'process postgres', failing = '', result = {
     });
   });
   memory.put(
-    pod,
+    user,
     claim,
     anObject('PersistentVolume', 'pv', { spec: { claimRef: { uid: 'data' }, local: { path: '/disk' } } }),
     {
@@ -93,10 +95,15 @@ async function aRegion({ detected = 'process postgres', failing = '', result = {
   const exec: Cluster['exec'] = async (_pod, { command, input, onLine }) => {
     const print = (...lines: string[]) => lines.map((line) => onLine?.(line));
     print(command.includes(DETECT_SCRIPT) ? detected : '/data/db');
+    if (detected === MARIADB) print('antipode-local-copy');
     if (!command.includes(HOLD_SCRIPT)) return done;
-    const mode = command.includes('Log') ? 'Log' : 'Files';
+    const mode = ['Log', 'Local'].find((one) => command.includes(one)) ?? 'Files';
+    if (mode === 'Local' && local === '') {
+      print('antipode-ended 1');
+      return done;
+    }
     held.add(mode);
-    print('last /data/db/wal', 'antipode-held');
+    print('last /data/db/wal', `copy ${local}`, 'antipode-held');
     await input;
     held.delete(mode);
     print(
@@ -186,6 +193,58 @@ test.each(['Files', 'Log'])(
     expect(await capture([CONSISTENT])).toContain('script backup');
   },
 );
+
+const mounting = (...volumeMounts: readonly object[]) => ({
+  ...pod,
+  spec: { ...fieldsAt(pod, 'spec'), containers: [{ name: 'db', volumeMounts }] },
+});
+const WHOLE = { name: 'data', mountPath: '/data' };
+const LOCAL = { detected: MARIADB, user: mounting(WHOLE), local: '/data/.copy' };
+
+test('a local copy is stored in place of the PVC, and nothing is locked', async () => {
+  const { capture, tasks } = await aRegion(LOCAL);
+
+  const volume = await capture();
+
+  expect(volume).toMatchObject({ consistency: 'Application', restic: { snapshot: '2'.repeat(64) } });
+  expect(volume).not.toHaveProperty('pausedMillis');
+  expect(tasks).toMatchObject([{ during: [] }, { from: '.copy', during: ['Local'] }]);
+});
+
+test('a local copy whose script fails while it is read is not even kept as a live copy', async () => {
+  const { capture } = await aRegion({ ...LOCAL, failing: 'Local' });
+
+  expect(await capture()).toContain('script backup');
+});
+
+const LARGE = {
+  ...CONSISTENT,
+  restic: {
+    repository: 'a/b',
+    snapshot: '0'.repeat(64),
+    key: '',
+    bytes: 6e9,
+    bytesUploaded: 0,
+    fullReadAt: '',
+  },
+};
+
+test.each([
+  ['exit code 1', { local: '' }, []],
+  ['no folder of the PVC', { local: '/tmp/copy' }, []],
+  ['subPath', { user: pod }, []],
+  ['nested mount', { user: mounting(WHOLE, { name: 'tls', mountPath: '/data/tls' }) }, []],
+  ['too long for the RPO', {}, [LARGE]],
+])('the database is locked instead, and the status names the cause: %s', async (cause, change, previous) => {
+  const { capture, tasks } = await aRegion({ ...LOCAL, ...change });
+
+  const volume = await capture(previous);
+
+  expect(volume).toMatchObject({ consistency: 'Application', pausedMillis: expect.any(Number) });
+  expect(typeof volume === 'object' && databaseStatus(volume)?.warning).toContain(cause);
+  expect(tasks.at(-1)).toMatchObject({ during: ['Files'] });
+  expect(tasks.at(-1)).not.toHaveProperty('from');
+});
 
 const SQLITE_OVERLAY = { snapshot: 'e'.repeat(64), paths: ['sub/db', 'sub/db-journal'] };
 

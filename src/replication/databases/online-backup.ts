@@ -13,7 +13,7 @@
  */
 
 import { sumOf } from '../../domain/base/quantity.ts';
-import { between, millis, minutes, type Tick } from '../../domain/base/time.ts';
+import { between, millis, type Tick } from '../../domain/base/time.ts';
 import {
   BACKUP_LIMITS,
   bytesToReplay,
@@ -32,7 +32,7 @@ import { linkAbort } from '../../system/runtime/deadline.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';
 import { type Hold, startHold } from '../hooks/hold.ts';
 import { EXEC_CONCURRENCY } from './find-databases.ts';
-import type { CaptureDeps, MemberCapture } from './member-capture.ts';
+import { type CaptureDeps, type MemberCapture, START_TIMEOUT } from './member-capture.ts';
 
 /** How one pass over a PVC differs from an ordinary copy. */
 export interface OnlinePart {
@@ -41,6 +41,8 @@ export interface OnlinePart {
   /** Paths that the log restores. With `base`, that copy serves again, or the pass fails if another file has changed. */
   readonly logged?: { readonly paths: readonly string[] } & Partial<Continuation>;
   readonly overlay?: OverlayRequest;
+  /** A folder that is stored in place of the whole PVC. */
+  readonly from?: string;
   readonly sqlite?: SqliteFiles;
   readonly onSqlite?: (outcome: SqliteOutcome | undefined) => void;
 }
@@ -83,8 +85,6 @@ export function releaseLogs(kept: KeptBackups | undefined, isUnused = (_key: str
 
 export type OnlineDeps = CaptureDeps & { readonly kept?: KeptBackups | undefined };
 
-/** Starting a backup writes all changed buffers. */
-const START_TIMEOUT = minutes(15);
 const OLD_MOVER = 'the mover image cannot lock SQLite files. Upgrade the chart in the source region';
 
 export class OnlineBackups {
@@ -156,12 +156,35 @@ export class OnlineBackups {
     const backups = this.#backupsWithin(claims);
     const ordinary = claims.filter((claim) => !backups.some((backup) => isOn(backup, claim)));
     try {
-      const passes = [copy(this.#wholeParts(ordinary)), this.#complete(backups, copy, signal)];
+      const passes = [this.#copyWhole(ordinary, copy), this.#complete(backups, copy, signal)];
       return new Map((await allEnded(passes)).flatMap((copies) => [...copies]));
     } finally {
       const ended = this.#backups.filter((backup) => claims.some((claim) => isOn(backup, claim)));
       await Promise.all(ended.map((backup) => this.#endOrKeep(backup)));
     }
+  }
+
+  /** A local copy is read in full, so the locks of other databases end first. */
+  async #copyWhole(claims: readonly string[], copy: CopyParts): Promise<Copies> {
+    const local = claims.flatMap((claim) =>
+      this.#membersOn(claim).flatMap((member) =>
+        member.localCopy === undefined ? [] : { claim, member, from: member.localCopy },
+      ),
+    );
+    const others = claims.filter((claim) => !local.some((one) => one.claim === claim));
+    const copies = new Map(await copy(this.#wholeParts(others)));
+    if (local.length === 0) return copies;
+    for (const member of this.#members)
+      if (member.database.claims.every((claim) => others.includes(claim))) member.release();
+    const stored = await copy(new Map(local.map(({ claim, from }) => [claim, { from }])));
+    for (const { member } of local) member.release();
+    for (const { claim, member } of local) {
+      await member.unlocked;
+      // A script that ends early deletes its folder. What the mover has read of that is no copy at all.
+      const result = member.isGuarded ? stored.get(claim) : member.problem;
+      if (result !== undefined) copies.set(claim, result);
+    }
+    return copies;
   }
 
   async #complete(backups: readonly Backup[], copy: CopyParts, signal: AbortSignal): Promise<Copies> {

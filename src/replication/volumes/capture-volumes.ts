@@ -11,6 +11,7 @@ import {
   instant,
   type Millis,
   millis,
+  parseDuration,
   seconds,
   type Tick,
 } from '../../domain/base/time.ts';
@@ -156,10 +157,13 @@ async function copyRound(round: number, before: CaptureRun, signal: AbortSignal)
 }
 
 async function takeSnapshots(whole: CaptureRun, signal: AbortSignal): Promise<VolumeCaptureResult> {
-  const { choices, databases, clock } = whole;
+  const { choices, databases, clock, spec } = whole;
+  const rpo = parseDuration(spec.objectives.rpo) ?? millis(0);
+  const hasHooks = hasCaptureHooks(spec.replication.hooks);
   let capture = whole;
   for (let round = 0; round <= databases.lastRound; round += 1) {
     await databases.startRound(round, signal);
+    await databases.copyLocally({ rpo, hasHooks }, capture.failed, signal);
     capture = await snapshotRound(round, { ...capture, since: clock.tick() }, signal);
     if (!mustAbandon(capture)) capture = await copyRound(round, capture, signal);
     if (mustAbandon(capture) || databases.stuckLocks.length > 0) return incomplete(capture.failed);

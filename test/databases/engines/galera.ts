@@ -103,6 +103,7 @@ export async function restoreGalera(site: Site, variant: Variant, { copies, mode
 export const galera: Engine = {
   ...mariadb,
   name: 'Galera',
+  modes: { Snapshot: 'online', Files: 'pauses' },
   async start(site, variant, copies) {
     const entrypoint = ENTRYPOINTS['bootstraps if it is safe, as CloudPirates'];
     if (copies !== undefined) return restoreGalera(site, variant, { copies, mode: 'Copy', entrypoint });

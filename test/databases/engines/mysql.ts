@@ -80,7 +80,7 @@ export const mariadb: Engine = {
   name: 'MariaDB',
   profile: 'mysql',
   programs: ['mariadb'],
-  modes: { Snapshot: 'online', Files: 'pauses' },
+  modes: { Snapshot: 'online', Files: 'online' },
   client: sqlClient,
   start: async (site, variant, copies) => [
     await site.start({
@@ -90,12 +90,32 @@ export const mariadb: Engine = {
   ],
 };
 
+/** It flushes its redo log at each commit, as by default. */
+export const durableMariadb: Engine = {
+  ...mariadb,
+  start: async (site, variant, copies) => [
+    await site.start({ ...serverSpec('MariaDB', variant, []), volumes: copies?.[0] }),
+  ],
+};
+
 export const mysql: Engine = {
   ...mariadb,
   name: 'MySQL',
+  modes: { Snapshot: 'online', Files: 'pauses' },
   // Without TLS, the client would need a library for RSA.
   client: () => sqlClient({ tls: true }),
   start: async (site, variant, copies) => [
     await site.start({ ...serverSpec('MySQL', variant, []), volumes: copies?.[0] }),
+  ],
+};
+
+export const CLONE_SETTINGS = ['plugin_load_add=mysql_clone.so', 'skip_log_bin'];
+
+export const mysqlWithClone: Engine = {
+  ...mysql,
+  name: 'MySQL with the clone plugin',
+  modes: { Files: 'online' },
+  start: async (site, variant, copies) => [
+    await site.start({ ...serverSpec('MySQL', variant, CLONE_SETTINGS), volumes: copies?.[0] }),
   ],
 };

@@ -1,6 +1,7 @@
 /** Runs the product's capture code and single profile scripts against containers. */
 import { waitFor } from '../../../hack/harness/wait.ts';
 import type { DatabaseProfile } from '../../../src/api/v1alpha1/dr-scenario-databases.ts';
+import { minutes } from '../../../src/domain/base/time.ts';
 import { onlineMethodOf, type PvcCopies } from '../../../src/domain/data/databases/copy-plan.ts';
 import {
   commandFor,
@@ -26,7 +27,7 @@ export interface CaptureOptions {
   readonly mode: Mode;
   /** As in `spec.replication.databases.profiles`. */
   readonly profiles?: DatabaseProfile[];
-  /** Makes the online copies of PostgreSQL and SQLite. @default one with new repositories */
+  /** Makes all file copies. @default one with new repositories, only for the profiles that have online copies */
   readonly mover?: LocalMover;
   /** Replaces the snapshot, the file copy, or each pass of the mover. */
   readonly copy?: (member: Container) => Promise<Volumes>;
@@ -64,7 +65,7 @@ export async function capture(members: readonly Container[], options: CaptureOpt
     kept: options.kept,
   });
   const online = found.databases.flatMap((one) =>
-    !isAtomic && onlineMethodOf(one, methods) !== undefined ? one.claims : [],
+    !isAtomic && (options.mover || one.offersLocalCopy || onlineMethodOf(one, methods)) ? one.claims : [],
   );
   const mover = moverFor(members, options);
   await run.removeLeftoverLocks(signal);
@@ -73,6 +74,7 @@ export async function capture(members: readonly Container[], options: CaptureOpt
   const folders = new Map<string, string | undefined>();
   for (let round = 0; round <= run.lastRound; round += 1) {
     await run.startRound(round, signal);
+    await run.copyLocally({ rpo: minutes(5), hasHooks: false }, new Map(), signal);
     await run.lock(stage, signal);
     await run.online.lastPass(
       online.filter((claim) => run.roundOf(claim) === round),
@@ -120,7 +122,8 @@ function moverFor(members: readonly Container[], options: CaptureOptions) {
       for (const { key, path } of member.claims.filter((claim) => parts.has(claim.key))) {
         const part = parts.get(key) ?? {};
         if (options.copy !== undefined) {
-          await options.copy(member);
+          const folders = await options.copy(member);
+          fills.set(key, async () => folders[path] ?? '');
           part.onSqlite?.({});
           continue;
         }

@@ -546,3 +546,21 @@ test('a copy is unchanged only if it has the content and metadata of the previou
   const changed = await backUp({ previous: first.snapshot });
   expect([changed.bytesUploaded, changed.isUnchanged]).toEqual([0, undefined]);
 });
+
+test("a database's local copy is stored as the whole volume, unless it is behind a link", async () => {
+  const volume = fresh();
+  fs.writeFileSync(join(volume, 'live'), 'torn');
+  source = join(volume, '.copy');
+  fs.mkdirSync(join(source, 'cache'), { recursive: true, mode: 0o700 });
+  fs.writeFileSync(join(source, 'table'), 'rows');
+  fs.symlinkSync(home, join(volume, 'link'));
+  const run = (from: string) => start(backupOf({ from, exclude: ['cache'] }), { volume }).result();
+
+  const copy = await run('.copy');
+
+  if (copy.kind !== 'BackedUp') throw new Error(JSON.stringify(copy));
+  expect(await start(restoreOf(copy), { volume: target }).result()).toMatchObject({ kind: 'Restored' });
+  expect(fs.readdirSync(target)).toEqual(['table']);
+  expect(copy).toMatchObject({ sample: { files: 1 }, root: { mode: fs.statSync(volume).mode & 0o7777 } });
+  for (const from of ['link', 'gone']) expect(await run(from)).toMatchObject({ reason: 'Unreadable' });
+});

@@ -29,6 +29,17 @@ export const DATABASE_ACTIONS: Actions = {
         ),
       ),
   },
+  /** The PVCs have no room for a local copy. */
+  'fill-disk': {
+    weight: ({ backups }) => (backups === 'local' ? 10 : 0),
+    choices: ({ database, faults }) => [
+      ...[40, 400].flatMap((seconds) => choice(`${seconds}s`, () => faults.begin('disk full', seconds))),
+      ...choice('in a capture', () => {
+        database.fillsDiskInCapture = true;
+        return () => !database.fillsDiskInCapture;
+      }),
+    ],
+  },
   /** The slots are dropped. With `silently`, their sessions stay, as behind a dead connection. */
   'lose-log': {
     weight: ({ backups }) => (backups === 'logged' ? 10 : 0),
@@ -46,7 +57,7 @@ export const DATABASE_ACTIONS: Actions = {
     choices: ({ faults }) => choice('200s', () => faults.begin('exec denied', 200)),
   },
   'kill-hold': {
-    weight: (setup) => (setup.copies === 'live' ? weight(setup) : 0),
+    weight: (setup) => (setup.copies === 'live' && setup.backups !== 'local' ? weight(setup) : 0),
     precedes: ['capture'],
     choices: ({ database }) =>
       choice('', () => {

@@ -15,6 +15,8 @@ export interface Disk {
   readonly id: string;
   /** Replaced on each write and never changed in place, so a snapshot is only a reference. */
   files: Files;
+  /** A database's copy of `files` in a folder of the volume. It is empty once its deletion has begun. */
+  localCopy?: Files;
   /** When a mover last compared the content of every file with a snapshot. */
   comparedAt?: number;
   /** When a mover last found all files of a snapshot. */

@@ -140,7 +140,9 @@ function* stagesOf(
       yield 'nothing';
       return { kind: 'Checked' };
     case 'Backup': {
-      const disk = mounted(volumeMountOf(volumeIndex));
+      const volume = mounted(volumeMountOf(volumeIndex));
+      const disk =
+        operation.from === undefined ? volume : { ...volume, files: volume.localCopy ?? new Map() };
       const copy =
         operation.integrity === 'Repair'
           ? repairAround(

@@ -1,7 +1,7 @@
 /** A clustered database is reported as it is, keeps one history, and is never left locked. */
 import { drTestNamespace } from '../../../src/domain/data/transforms/test-namespaces.ts';
 import { type Member, PRIMARY, REPLICA } from '../world/database.ts';
-import { type Execution, scenariosOf, unfinished } from '../world/resources.ts';
+import { type Execution, type Scenario, scenariosOf, unfinished } from '../world/resources.ts';
 import type { World } from '../world/world.ts';
 import type { Stopwatch } from './stopwatch.ts';
 
@@ -23,12 +23,32 @@ export function checkDatabase(world: World, stopwatch: Stopwatch): void {
     if (world.setup.election === 'operator' && container.podName === REPLICA)
       checkElection(world, member, stopwatch);
     world.judge('lock-stays', isLocked && lasts(`${name} stays locked`));
+    if (world.setup.backups === 'local') {
+      world.judge('local-copy-stays', member.abandonCopy && lasts(`${name} keeps its local copy`));
+      const hasCause = member.hasRefusedCopy === true || faults.quietSeconds() < noticeSeconds(world);
+      world.judge(
+        'needless-lock',
+        isLocked && !hasCause && `${name} is locked, although it can make a local copy`,
+      );
+    }
     const isGreen = scenariosOf(world, 'login').some(
       ({ status }) => status?.phase === 'Protected' && status.activeRegion === region.name,
     );
     if (container.namespace === 'login' && !database.works(member))
       world.judge('outage-not-shown', isGreen && lasts(`${name} is down, and its scenario is healthy`));
   }
+}
+
+export function watchLocalCopies(world: World): void {
+  world.objective.api.onChange(({ object }) => {
+    const volumes = object.kind === 'DRScenario' ? (object as Scenario).status?.volumes : undefined;
+    const lost = volumes?.find(({ snapshot = '' }) => world.database.partial.has(snapshot));
+    if (volumes !== undefined)
+      world.judge(
+        'partial-copy-kept',
+        lost && `${lost.claim} was read from a local copy that had been deleted`,
+      );
+  });
 }
 
 const MAX_RIVAL_SECONDS = 10;

@@ -18,7 +18,7 @@ import { watchAcceptance } from './acceptance.ts';
 import { watchConsent } from './consent.ts';
 import { checkCopies } from './copies.ts';
 import { noteDamage } from './damage.ts';
-import { checkDatabase, watchServing } from './database.ts';
+import { checkDatabase, watchLocalCopies, watchServing } from './database.ts';
 import { checkDnsEdits } from './dns.ts';
 import { watchEffects } from './effects.ts';
 import { watchEverydayRestores } from './everyday-restores.ts';
@@ -186,6 +186,7 @@ export function monitor(world: World): Stopwatch {
   });
   if (world.setup.copies === 'snapshots') watchMethods(world);
   if (world.setup.backups === 'logged') watchLogs(world);
+  if (world.setup.backups === 'local') watchLocalCopies(world);
   watchConsent(world);
   watchPointRemovals(world);
   watchEffects(world);

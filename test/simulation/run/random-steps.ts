@@ -125,7 +125,10 @@ export function randomSetup(seed: number): Setup {
   }
   if (seed % LONG < FIRST_DATABASE_SEED) return withPools(setup, seed);
   const login: Setup = { ...setup, applications: ['login'], replicator: 'none' };
-  if (seed % LONG < FIRST_ADD_ON_SEED) return { ...login, database: 'cluster' };
+  if (seed % LONG < FIRST_ADD_ON_SEED) {
+    const isLocal = login.copies === 'live' && dice(`backups ${seed}`).pick([false, true]);
+    return { ...login, database: 'cluster', ...(isLocal && { backups: 'local' }) };
+  }
   const addOn = random.pick(['scenario', 'prepared', 'missing'] as const);
   const habits = random.pick(['plain', 'strict'] as const);
   return {

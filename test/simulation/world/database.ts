@@ -16,6 +16,7 @@ import { LEDGER } from './content.ts';
 import type { Command, Surroundings } from './surroundings.ts';
 
 const SCRIPTS = [
+  'paths',
   'health',
   'afterStart',
   'hold',
@@ -27,14 +28,18 @@ const SCRIPTS = [
 ] as const;
 const textOf = (script: string): string => `ledgerctl ${script}`;
 
+const OMITTED = {
+  locked: ['backup', 'paths'],
+  online: ['hold', 'paths'],
+  logged: ['hold', 'paths'],
+  local: [''],
+};
+
 export const profileOf = ({ backups, election }: Setup) => ({
   name: 'ledger',
   match: { processes: ['ledgerd'] },
   ...Object.fromEntries(
-    SCRIPTS.filter((script) => script !== (backups === 'locked' ? 'backup' : 'hold')).map((script) => [
-      script,
-      textOf(script),
-    ]),
+    SCRIPTS.filter((script) => !OMITTED[backups].includes(script)).map((script) => [script, textOf(script)]),
   ),
   ...(election === 'fixed' && { drain: '', follow: '' }),
 });
@@ -78,6 +83,10 @@ export interface Member {
   /** The backups that are running, with the times at which they started. */
   readonly backups: Set<{ readonly since: number }>;
   log?: KeptLog | undefined;
+  /** Set while its script keeps a local copy, and makes the script give up. */
+  abandonCopy?: (() => void) | undefined;
+  /** Its last attempt at a local copy was refused. */
+  hasRefusedCopy?: boolean;
 }
 
 const rowOf = (files: Files): string | undefined => files.get(LEDGER)?.content;
@@ -91,6 +100,10 @@ export class ModelDatabase {
   readonly unguarded = new Set<string>();
   /** The snapshots whose overlay was read after their log had been lost. */
   readonly withGap = new Set<string>();
+  /** The disk fills up just after the next local copy has been made. */
+  fillsDiskInCapture = false;
+  /** The snapshots of a local copy that had been deleted. */
+  readonly partial = new Set<string>();
   /** How often the data of a member with a kept log was copied. */
   bases = 0;
   #logs = 0;
@@ -143,6 +156,10 @@ export class ModelDatabase {
   }
 
   noteCopy(disk: Disk, snapshot: string, startedAt: number, operation: MoverTask['operation']): void {
+    if (operation.kind === 'Backup' && operation.from !== undefined) {
+      if ((disk.localCopy?.size ?? 0) === 0) this.partial.add(snapshot);
+      return;
+    }
     const member = this.#world.regions
       .flatMap((region) => this.running(region))
       .find((one) => one.disk === disk);
@@ -257,7 +274,10 @@ export class ModelDatabase {
         return end(DONE);
       case 'hold':
         return this.#hold(member, command);
+      case 'paths':
+        return end(DONE, `/${BUSY_VOLUME}`, 'antipode-local-copy');
       case 'backup':
+        if (command.arguments.includes('Local')) return this.#copyLocally(member, command);
         return this.#backUp(member, command);
       case undefined:
         if (command.arguments.at(-1) === ':') return end(DONE);
@@ -273,6 +293,31 @@ export class ModelDatabase {
     const replica = this.member(primary.region, primary.container.namespace, REPLICA);
     if (replica !== undefined) this.#write(replica, () => this.#catchUp(replica));
     command.exit(DONE);
+  }
+
+  /** Like the profile of MySQL, it deletes its copy however it ends, and replaces an earlier one. */
+  #copyLocally(member: Member, command: Command): void {
+    const { disk, container } = member;
+    const finish = (code: number, ...lines: readonly string[]): void => {
+      for (const line of [...lines, `antipode-ended ${code}`]) command.print(line);
+      command.exit(DONE);
+    };
+    const end = (code: number, ...lines: readonly string[]): void => {
+      if (member.abandonCopy !== abandon) return;
+      [member.abandonCopy, disk.localCopy] = [undefined, new Map()];
+      finish(code, ...lines);
+    };
+    const abandon = (): void => end(1);
+    const { faults } = this.#world;
+    member.abandonCopy?.();
+    member.hasRefusedCopy = faults.has('disk full') || faults.has('backups refused');
+    if (member.hasRefusedCopy) return finish(1);
+    this.#writeBeforeLock(member);
+    [member.abandonCopy, disk.localCopy] = [abandon, disk.files];
+    for (const line of [`copy /${BUSY_VOLUME}/.copy`, 'antipode-held']) command.print(line);
+    command.onInput(() => container.after(0, () => end(DONE, 'antipode-released')));
+    if (this.fillsDiskInCapture || faults.has('backups killed')) container.after(0, abandon);
+    this.fillsDiskInCapture = false;
   }
 
   /** Unless `backups` is `logged`, its whole volume counts as its log. */

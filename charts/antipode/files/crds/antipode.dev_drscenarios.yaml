@@ -1220,7 +1220,7 @@ spec:
                                 type: string
                                 maxLength: 8192
                               backup:
-                                description: Runs an online backup where there is no `hold` and no single snapshot.
+                                description: Runs an online backup where there is no single snapshot, and either no `hold` or `paths` offers a local copy.
                                 type: string
                                 maxLength: 8192
                               holdForSnapshots:

@@ -37,6 +37,8 @@ export interface LockableMember extends Member {
   readonly needsLock?: boolean;
   /** Its script `paths` has found files on its PVCs that are not part of it. */
   readonly hasOtherFiles?: boolean;
+  /** Its script `paths` has reported that `backup` may be able to replace `hold` with a local copy. */
+  readonly offersLocalCopy?: boolean;
   /** Where its container has the data, and its mounts. */
   readonly paths?: readonly string[];
   readonly volumes?: readonly Mount[];

@@ -32,8 +32,11 @@ export function locate(path: string, container: Pick<Candidate, 'volumes'>): Loc
 export const isDoneByMover = (script: 'hold' | 'check', profile: DatabaseProfile): boolean =>
   profile.name === 'sqlite' && builtIn(profile.name)?.[script] === profile[script];
 
-/** The paths of `last` are copied after the backup has ended, in this order. The log restores those of `logged`. */
-export const parsePaths = (kind: 'last' | 'logged', lines: readonly string[]): readonly string[] =>
+/**
+ * The paths of `last` are copied after the backup has ended, in this order. The log restores those of `logged`. The
+ * folder of `copy` has a local copy of the PVC.
+ */
+export const parsePaths = (kind: 'last' | 'logged' | 'copy', lines: readonly string[]): readonly string[] =>
   lines.flatMap((line) => (line.startsWith(`${kind} /`) ? line.slice(kind.length + 1) : []));
 
 /** From the line `log ID BYTES`. Between two marks with the same ID, the log has no gap. */

@@ -58,9 +58,9 @@ export interface ScriptInput extends Pick<PointDatabase, 'mounts' | 'paths' | 'h
    * Snapshot: every PVC gets an atomic snapshot. Files: they are read one by one. Test: in a DR test. When members
    * start, Copy: their files were copied from running servers. Stopped: the servers left them, perhaps as the only copy.
    * For `backup`, Log: keep the log until it is copied. Watch: fail if a kept log has a gap. Ordered: the PVCs get
-   * snapshots, that of the last path last.
+   * snapshots, that of the last path last. Local: copy the PVC into one of its folders.
    */
-  readonly mode: 'Snapshot' | 'Files' | 'Test' | 'Copy' | 'Stopped' | 'Log' | 'Watch' | 'Ordered';
+  readonly mode: 'Snapshot' | 'Files' | 'Test' | 'Copy' | 'Stopped' | 'Log' | 'Watch' | 'Ordered' | 'Local';
   /**
    * A line `POD IP` for each running member in `afterStart`, each replica in `drain`, and the primary in `follow`. For
    * `beforeStart`: `POD ANSWER`.

@@ -125,6 +125,8 @@ const backup = z.object({
     .optional(),
   /** Writes mapped pages back first. It fails on a file system where that proves nothing. */
   flush: z.boolean().optional(),
+  /** A folder that is stored in place of the top directory. */
+  from: volumePath.optional(),
   /** Literal paths below the top directory. */
   exclude: z.array(z.string()).optional(),
   /** The volume is a file-by-file copy, with new inodes and ctimes. */

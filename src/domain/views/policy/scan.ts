@@ -200,7 +200,7 @@ function assess(
       )
       .map(
         ({ workload, engine }) =>
-          `${objectKey(workload)}: ${engine} is locked while its files are copied. A VolumeSnapshotClass avoids or shortens that`,
+          `${objectKey(workload)}: ${engine} is locked while its files are copied${builtIn(engine)?.backup ? ', unless it can make an online copy' : ''}. A VolumeSnapshotClass avoids or shortens that`,
       ),
     manualSteps: servers.flatMap(({ workload, engine }) => {
       const step = profilesOf(undefined).find((profile) => profile.name === engine)?.manualStep;

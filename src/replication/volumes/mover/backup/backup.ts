@@ -328,6 +328,7 @@ export function fileOperation(request: FileRequest, now: Instant) {
       previous: request.kept ?? parent?.restic.snapshot,
       busy: request.busy,
       reuse: reuseOf(request, now),
+      from: request.from,
       exclude: [...exclude, ...omit],
       logged: logged && {
         paths: [...logged.paths],
