@@ -113,19 +113,26 @@ backup: |
     set -- "$1" "$2" $(df -Pk . | tail -n 1)
     [ $(($6 - $1)) -gt $(($4 / 5)) ] || fail 'less than a fifth of the PVC would stay free. Enlarge it'
     limit=$(cat /sys/fs/cgroup/memory.max /sys/fs/cgroup/memory/memory.limit_in_bytes 2>/dev/null | head -n 1)
-    used=$(cat /sys/fs/cgroup/memory.stat /sys/fs/cgroup/memory/memory.stat 2>/dev/null | sed -nE 's/^(anon|total_rss) //p')
+    used=$(cat /sys/fs/cgroup/memory.stat /sys/fs/cgroup/memory/memory.stat 2>/dev/null | sed -nE 's/^(anon|total_rss|shmem) /-/p')
     case $limit in [0-9]*)
-      [ $(((limit - ${used:-0}) / 1048576)) -gt "$2" ] || fail "the container has less than $2 MiB of free memory. Raise its limit"
+      [ $(((limit $used) / 1048576)) -gt "$2" ] || fail "the container has less than $2 MiB of free memory. Raise its limit"
     esac
   }
   size=$(du -skx . 2>/dev/null | cut -f 1)
+  [ $size -le $((MAX_COPY * 1024)) ] || fail "it has more than $MAX_COPY MiB. Enlarge the PVC or raise the RPO"
   has_room $((size + size / 8)) "$memory"
+  # The mark outlasts a container that the copy has killed, and a limit that no check here can see.
+  mark=${pipes%/*}/antipode-copy.$(stat -c %i "$data") harm=
+  [ -z "$(find $mark -mmin -1440 2>/dev/null)" ] || fail "one failed within the last day. To retry now, delete $mark"
 
   exec 7<&0
   cat <&7 >/dev/null 8>&- 9<&- &
   listener=$! worker= work=
   release() {
-    for pid in $worker $listener; do { kill -KILL $pid; wait $pid; } 2>/dev/null; done
+    [ -n "$harm" ] && [ -e "$work/alive" ] || rm -f $mark
+    # A cp below the worker would go on filling its deleted file.
+    below=$(kill -STOP $worker 2>/dev/null && grep -ls "^PPid:.$worker\$" /proc/[0-9]*/status | cut -d / -f 3)
+    for pid in $below $worker $listener; do { kill -KILL $pid; wait $pid; } 2>/dev/null; done
     # A clone outlives its client.
     tries=0
     while [ -n "$worker" ] && [ -z "$tool" ] && [ $((tries += 1)) -lt 100 ]; do
@@ -136,14 +143,16 @@ backup: |
     [ -z "$work" ] || rm -rf "$work" || { sleep 1; rm -rf "$work"; }
   }
   work=$(mktemp -d "$parent/.antipode-copy.XXXXXX")
-  : >"$work/alive"
+  touch "$work/alive" $mark
+  # As in the server, so that the group can write: a restored Pod may have another user.
+  umask 007
   started=$(stat -c %Z "$work/alive") owner=$(stat -c %u:%g "$data") image=$work/image copy=$work/image/$inner
   own() { [ "$(id -u)" != 0 ] || chown -R "$owner" "$work"; }
   mkdir -p "${copy%/*}"
   own
   is_wanted() {
     [ -e "$work/alive" ] || fail 'its local copy was removed'
-    has_room 0 16
+    harm=1; has_room 0 16; harm=
     kill -0 $listener 2>/dev/null || { listener=; return 1; }
   }
   # watched COMMAND...: ends it if production would suffer, or the operator is gone
@@ -156,8 +165,9 @@ backup: |
       [ $waits -lt 12 ] || fail 'a statement waited 3s for the backup lock'
       sleep 0.25
     done
+    harm=1
     wait $worker || fail "$(grep -iE 'error|fail' "$work/log" | tail -n 2; tail -n 1 "$work/log")"
-    worker=
+    worker= harm=
   }
   # A table that is missing from the backup and has changed since it started was created or renamed after it.
   add_other_files() {

@@ -1,6 +1,7 @@
 # Runs one script of a database profile in the database's container, and defines the functions that scripts can use.
-# Arguments: the script, then the values of MOUNTS, PATHS, MODE, PEERS, POD and SEED. See docs/design/profile-contract.md.
-script=$1 MOUNTS=$2 PATHS=$3 MODE=$4 PEERS=${5:-} POD=${6:-} SEED=${7:-}
+# Arguments: the script, then the values of MOUNTS, PATHS, MODE, PEERS, POD, SEED and MAX_COPY.
+# See docs/design/profile-contract.md.
+script=$1 MOUNTS=$2 PATHS=$3 MODE=$4 PEERS=${5:-} POD=${6:-} SEED=${7:-} MAX_COPY=${8:-}
 
 fail() { printf '%s\n' "$*" >&2; exit 1; }
 

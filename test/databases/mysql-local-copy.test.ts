@@ -1,7 +1,7 @@
 /** The online copies of MariaDB and MySQL: they lose nothing that a locked copy has, and they spare production. */
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import type { PointVolume } from '../../src/domain/objects/point-format/point.ts';
 import {
   CLONE_SETTINGS,
@@ -26,7 +26,10 @@ const warningsOf = ({ volumes }: { readonly volumes: readonly PointVolume[] }) =
 const leftovers = (server: Container) => server.run("find /data -name '.antipode-copy.*' -prune");
 const SCRIPTS_ENDED = "! grep -qszx 'antipod[e]' /proc/[0-9]*/cmdline";
 
-/** With the file /tmp/full, `df` shows a nearly full disk. With /tmp/limit, the container is close to its memory limit. */
+/**
+ * With the file /tmp/full, `df` shows a nearly full disk. With /tmp/limit, the container is close to its memory limit.
+ * The script /tmp/cp runs before each `cp`.
+ */
 const withLimits = (spec: ContainerSpec): ContainerSpec => ({
   ...spec,
   programs: ['../limits', ...(spec.programs ?? [])],
@@ -34,8 +37,13 @@ const withLimits = (spec: ContainerSpec): ContainerSpec => ({
     ...spec.files,
     '/limits/bin/df':
       '#!/bin/sh\n[ -e /tmp/full ] && free=1 || free=9\necho "disk 10000000 0 ${free}000000 0% /data"\n',
-    '/limits/bin/cat':
-      '#!/bin/sh\ncase $1 in */memory.max) [ ! -e /tmp/limit ] || echo 50000000 ;; *) exec /bin/cat "$@" ;; esac\n',
+    '/limits/bin/cp': '#!/bin/sh\n[ ! -e /tmp/cp ] || . /tmp/cp\nexec /bin/cp "$@"\n',
+    '/limits/bin/cat': `#!/bin/sh
+case $1 in
+  */memory.max) [ ! -e /tmp/limit ] || echo 500000000 ;;
+  */memory.stat) printf '%s\\n' 'anon 250000000' 'shmem 200000000' ;;
+  *) exec /bin/cat "$@" ;;
+esac`,
   },
 });
 
@@ -50,6 +58,7 @@ describe.each([
     site = await Site.create();
     server = await site.start(spec);
   });
+  afterEach(() => server.run('rm -f /tmp/cp /tmp/full /dev/shm/antipode-copy.*'));
   afterAll(() => site[Symbol.asyncDispose]());
 
   test('plain restic restores the rows, users, routines and other files, and the settings stay', async () => {
@@ -65,7 +74,7 @@ describe.each([
     const state = `SELECT user FROM mysql.user ORDER BY 1; SHOW DATABASES; CALL app.answer(); SHOW TABLES FROM app;
       SELECT trigger_name FROM information_schema.triggers; SELECT t FROM app.texts WHERE MATCH (t) AGAINST ('antipode');
       SELECT * FROM mysql.plugin; SHOW VARIABLES LIKE 'server_uuid'`;
-    const files = `cd /data; stat -c '%N %a %u' keys keys/* empty link db db/app 'db/read me' db/*.pem; cat link db/*.pem`;
+    const files = `cd /data; stat -c '%N %a %u' keys keys/* empty link db db/app db/ibdata1 db/app/records.ibd 'db/read me' db/*.pem; cat link db/*.pem`;
     const before = [await sql(server, state), await server.run(files)];
     await using writer = await startWriter([server], client);
     const [acknowledged, mover] = [writer.acknowledged(), new LocalMover(site)];
@@ -101,7 +110,7 @@ describe.each([
   });
 
   test.each([
-    ['a fifth of the PVC', 'touch /tmp/full', 'rm /tmp/full'],
+    ['a fifth of the PVC', 'touch /tmp/full', 'rm -f /tmp/full'],
     ['free memory', 'touch /tmp/limit', 'rm /tmp/limit'],
     ['owner and links', 'ln -s /tmp /data/db/linked', 'rm /data/db/linked'],
   ])('it is locked instead: %s', async (cause, change, undo) => {
@@ -124,7 +133,6 @@ describe.each([
   });
 
   test('the copy is deleted, and not trusted, when the disk fills up while it is read', async () => {
-    onTestFinished(async () => void (await server.run('rm -f /tmp/full')));
     const copy = async () => {
       if ((await leftovers(server)) === '') return {};
       await server.run('touch /tmp/full');
@@ -137,6 +145,34 @@ describe.each([
     expect(point.problems).toEqual([expect.stringContaining('a fifth of the PVC')]);
     expect(point.volumes).toMatchObject([{ consistency: 'None' }]);
     expect(await leftovers(server)).toBe('');
+  });
+
+  test('it is locked if two copies exceed the capacity of the PVC, whatever df shows', async () => {
+    const point = await capture([server], { mode: 'Files', copy: noCopy, capacity: 2 ** 25 });
+
+    expect(warningsOf(point)).toEqual([expect.stringContaining('more than 12 MiB')]);
+  });
+
+  test('a copy that has hit a quota is deleted, and tried again only after a day', async () => {
+    const attempt = async () => warningsOf(await capture([server], { mode: 'Files', copy: noCopy }));
+    await server.run(`echo 'echo Disk quota exceeded; exit 1' >/tmp/cp`);
+
+    expect(await attempt()).toEqual([expect.stringContaining('quota exceeded')]);
+
+    expect(await leftovers(server)).toBe('');
+    await server.run('rm /tmp/cp');
+    expect(await attempt()).toEqual([expect.stringContaining('/dev/shm/antipode-copy.')]);
+    await server.run("touch -d '25 hours ago' /dev/shm/antipode-copy.*");
+    expect([await attempt(), await server.run('ls /dev/shm')]).toEqual([[], '']);
+  });
+
+  test('no process keeps writing a large file when the disk fills up', async () => {
+    await server.run(`echo 'touch /tmp/full; sleep 3; touch /tmp/written' >/tmp/cp`);
+
+    const point = await capture([server], { mode: 'Files', copy: noCopy });
+
+    expect(await server.run('sleep 3; find /tmp -name written')).toBe('');
+    expect(warningsOf(point)).toEqual([expect.stringContaining('a fifth of the PVC')]);
   });
 
   test.each([

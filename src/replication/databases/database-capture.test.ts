@@ -1,13 +1,14 @@
 import { appendFileSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout } from 'node:timers/promises';
 import { afterAll, expect, test } from 'vitest';
 import { localShell } from '../../../test/support/hooks/local-shell.ts';
 import { done, type Exec, never, region } from '../../../test/support/hooks/region.ts';
 import { anObject } from '../../../test/support/objects.ts';
 import type { DatabaseProfile } from '../../api/v1alpha1/dr-scenario-databases.ts';
-import { seconds } from '../../domain/base/time.ts';
-import { DETECT_SCRIPT } from '../../domain/data/databases/built-in.ts';
+import { minutes, seconds } from '../../domain/base/time.ts';
+import { DETECT_SCRIPT, HOLD_SCRIPT } from '../../domain/data/databases/built-in.ts';
 import { databaseStatus } from '../../domain/data/databases/guarantee.ts';
 import { systemClock } from '../../system/clock.ts';
 import { KubeError } from '../../system/kube/errors.ts';
@@ -277,4 +278,37 @@ test('each PVC gets the databases on it, and the group that they connect', () =>
     undefined,
     undefined,
   ]);
+});
+
+test.each([
+  ['one node are written one at a time', ['a', 'a'], 1],
+  ['different nodes are written at once', ['a', 'b'], 2],
+])('the local copies of %s', async (_what, nodes, expected) => {
+  const pods = nodes.map((nodeName, n) =>
+    anObject('Pod', `shop/db-${n}`, {
+      spec: {
+        nodeName,
+        containers: [{ name: 'db', volumeMounts: [{ name: 'data', mountPath: '/data' }] }],
+        volumes: [{ name: 'data', persistentVolumeClaim: { claimName: `data${n}` } }],
+      },
+    }),
+  );
+  let [writing, most] = [0, 0];
+  const { cluster } = region(pods, async (_pod, { command, onLine }) => {
+    for (const line of ['process mariadbd', '/data', 'antipode-local-copy']) onLine?.(line);
+    if (!command.includes(HOLD_SCRIPT)) return done;
+    most = Math.max(most, (writing += 1));
+    await setTimeout(20);
+    writing -= 1;
+    return done;
+  });
+  const copy = { stage: 'copies', isAtomic: false, needsNoLock: false, isReadByMover: true } as const;
+  const copies = new Map(pods.map((pod, n) => [`${claim}${n}`, { ...copy, users: [pod] }]));
+  const search = { pods, claims: new Set(copies.keys()), spec: { enabled: true }, cluster, previous: [] };
+  const { databases } = await findDatabases(search, never);
+  const run = new DatabaseCapture(databases, copies, { cluster, clock: systemClock });
+
+  await run.copyLocally({ rpo: minutes(5), hasHooks: false }, new Map(), never);
+
+  expect(most).toBe(expected);
 });

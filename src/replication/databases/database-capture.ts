@@ -5,6 +5,7 @@
  *   fingerprint, flush → in each round: (local copies → lock → snapshots → unlock → lock → other copies → unlock) → roles, fingerprint
  */
 
+import { textAt } from '../../api/fields.ts';
 import { type Instant, toRfc3339 } from '../../domain/base/time.ts';
 import {
   type ConsistencyGroup,
@@ -146,6 +147,8 @@ export class DatabaseCapture {
     failed: Problems,
     signal: AbortSignal,
   ): Promise<void> {
+    // The volumes of a node may share its disk, so each script must see the space that the others have taken.
+    const lastOnNode = new Map<string | undefined, Promise<void>>();
     await this.#forEach(
       (member) =>
         member.mustLock &&
@@ -157,7 +160,12 @@ export class DatabaseCapture {
       (member) => {
         const [claim = ''] = member.database.claims;
         const bytes = this.#previous.find((volume) => volume.claim === claim)?.restic?.bytes ?? 0;
-        return member.copyLocally({ ...scenario, bytes, isShared: this.#on(claim).length > 1 }, signal);
+        const { capacity, users } = this.#plan.copies.get(claim) ?? {};
+        const facts = { ...scenario, bytes, capacity, isShared: this.#on(claim).length > 1 };
+        const node = textAt(users?.[0], 'spec', 'nodeName');
+        const copied = Promise.resolve(lastOnNode.get(node)).then(() => member.copyLocally(facts, signal));
+        lastOnNode.set(node, copied);
+        return copied;
       },
     );
   }

@@ -9,7 +9,11 @@ import {
   type PvcCopies,
 } from '../../domain/data/databases/copy-plan.ts';
 import { commonItems, type Fingerprint, parseFingerprint } from '../../domain/data/databases/fingerprint.ts';
-import { type LocalCopyFacts, whyNoLocalCopy } from '../../domain/data/databases/local-copy.ts';
+import {
+  type LocalCopyFacts,
+  maxCopyMebibytes,
+  whyNoLocalCopy,
+} from '../../domain/data/databases/local-copy.ts';
 import { BACKUP_LIMITS, locate, parsePaths } from '../../domain/data/databases/online-backup.ts';
 import { commandFor, type Script, scriptTimeout, warningsIn } from '../../domain/data/databases/profiles.ts';
 import type { PointDatabase } from '../../domain/objects/point-format/point.ts';
@@ -114,7 +118,7 @@ export class MemberCapture {
   /** If this makes no copy, `lock` takes the lock as usual. */
   async copyLocally(facts: LocalCopyFacts, signal: AbortSignal): Promise<void> {
     const { database } = this;
-    const command = commandFor('backup', { ...database, mode: 'Local' });
+    const command = commandFor('backup', { ...database, mode: 'Local', maxCopy: maxCopyMebibytes(facts) });
     if (command === undefined) return;
     const request = { command, timeout: millis(Math.max(facts.rpo, START_TIMEOUT)), ...BACKUP_LIMITS };
     const hold =

@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { done, never } from '../../../test/support/hooks/region.ts';
 import { memoryCluster } from '../../../test/support/memory-cluster.ts';
 import { anObject } from '../../../test/support/objects.ts';
@@ -215,6 +215,21 @@ test('a local copy whose script fails while it is read is not even kept as a liv
   const { capture } = await aRegion({ ...LOCAL, failing: 'Local' });
 
   expect(await capture()).toContain('script backup');
+});
+
+test.each([
+  ['1Gi', '385'],
+  ['1Ti', '2560'],
+])('the script learns how much it may copy on a volume of %s', async (storage, mebibytes) => {
+  const { capture, memory, region } = await aRegion(LOCAL);
+  const sized = { claimRef: { uid: 'data' }, local: { path: '/disk' }, capacity: { storage } };
+  memory.put(anObject('PersistentVolume', 'pv', { spec: sized }));
+  const exec = vi.spyOn(region, 'exec');
+
+  await capture();
+
+  const commands = exec.mock.calls.map(([, { command }]) => command);
+  expect(commands.find((command) => command.includes('Local'))?.at(-1)).toBe(mebibytes);
 });
 
 const LARGE = {

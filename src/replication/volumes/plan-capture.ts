@@ -3,8 +3,10 @@
  * databases on them. This is slow and may reject the capture, so it runs before hooks freeze anything.
  */
 
+import { textAt } from '../../api/fields.ts';
 import { objectKey } from '../../api/object.ts';
 import type { MethodName } from '../../api/v1alpha1/dr-scenario-volumes.ts';
+import { parseQuantity } from '../../domain/base/quantity.ts';
 import { type Clock, type Millis, parseDuration, type Tick } from '../../domain/base/time.ts';
 import type { PvcCopy } from '../../domain/data/databases/copy-plan.ts';
 import { keepsLogs } from '../../domain/data/databases/online-backup.ts';
@@ -249,6 +251,7 @@ async function planDatabases(
       isAtomic,
       needsNoLock,
       users: surveyed.users,
+      capacity: parseQuantity(textAt(surveyed.volume, 'spec', 'capacity', 'storage')),
       isReadByMover: method === 'Mover' && stage === 'copies',
     });
   }

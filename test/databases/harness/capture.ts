@@ -32,6 +32,8 @@ export interface CaptureOptions {
   /** Replaces the snapshot, the file copy, or each pass of the mover. */
   readonly copy?: (member: Container) => Promise<Volumes>;
   readonly cluster?: Cluster;
+  /** Of each PVC, in bytes. */
+  readonly capacity?: number;
   /** Lets a backup's log outlast the capture, as in the operator. */
   readonly kept?: KeptBackups;
   /** An abort is like a kill of the operator: the connections close, and nothing is cleaned up. */
@@ -46,7 +48,7 @@ export interface Captured {
 }
 
 export async function capture(members: readonly Container[], options: CaptureOptions): Promise<Captured> {
-  const { mode, profiles = [], cluster = clusterOf(members), signal = never } = options;
+  const { mode, profiles = [], cluster = clusterOf(members), capacity, signal = never } = options;
   const isAtomic = mode === 'Snapshot';
   const stage = isAtomic ? 'snapshots' : 'copies';
   const { copy = (member) => (isAtomic ? member.snapshot() : member.copyFiles()) } = options;
@@ -57,7 +59,10 @@ export async function capture(members: readonly Container[], options: CaptureOpt
     signal,
   );
   const methods: PvcCopies = new Map(
-    claims.map((claim) => [claim, { stage, isAtomic, needsNoLock: false, isReadByMover: !isAtomic }]),
+    claims.map((claim) => [
+      claim,
+      { stage, isAtomic, needsNoLock: false, isReadByMover: !isAtomic, capacity },
+    ]),
   );
   const run = new DatabaseCapture(found.databases, methods, {
     cluster,

@@ -21,6 +21,8 @@ export interface PvcCopy {
   readonly isAtomic: boolean;
   /** The mover reads the application's own volume. */
   readonly isReadByMover?: boolean;
+  /** In bytes, as its PersistentVolume declares it. */
+  readonly capacity?: number | undefined;
   /** The user's hooks keep it still, or the user has accepted a live copy. */
   readonly needsNoLock: boolean;
   /** The Pods that mount it. */

@@ -17,10 +17,26 @@ export interface LocalCopyFacts {
   readonly isShared: boolean;
   /** The size of the PVC's last copy. */
   readonly bytes: number;
+  /** In bytes, as its PersistentVolume declares it. */
+  readonly capacity: number | undefined;
 }
 
-/** Each capture writes all data once and reads it three times, which must fit into the RPO on a disk with 125 MiB/s. */
-const BYTES_PER_MINUTE = 2 ** 30;
+const MIB = 2 ** 20;
+/** Each capture writes all data once and reads it three times. Two of them take half the RPO on a disk with 125 MiB/s. */
+const BYTES_PER_MINUTE = 512 * MIB;
+/** A new MariaDB has half of this, and would otherwise be locked every few seconds at a short RPO. */
+const MIN_BYTES = 256 * MIB;
+/** The data, its copy and an eighth for growth leave a fifth free. */
+const SHARE_OF_CAPACITY = 0.8 / 2.125;
+
+const bytesWithin = (rpo: Millis): number => Math.max(MIN_BYTES, (BYTES_PER_MINUTE * rpo) / minutes(1));
+
+/**
+ * The script compares this with the size of the files, which the first capture does not know. Where a volume is a
+ * folder of a node or a file server, `df` shows neither its quota nor the share that the other volumes need.
+ */
+export const maxCopyMebibytes = ({ rpo, capacity = Number.POSITIVE_INFINITY }: LocalCopyFacts): number =>
+  Math.floor(Math.min(bytesWithin(rpo), capacity * SHARE_OF_CAPACITY) / MIB);
 
 /** @returns why the database is locked instead */
 export function whyNoLocalCopy(
@@ -35,6 +51,6 @@ export function whyNoLocalCopy(
   const isCovered = volumes.some((other) => other !== mount && isWithin(other.path, [mount?.path ?? '']));
   if (isCovered || locate(mount?.path ?? '', { volumes })?.path !== '')
     return 'its container sees only a part of the PVC, because of a subPath or a nested mount';
-  const limit = BYTES_PER_MINUTE * Math.max(1, rpo / minutes(1));
+  const limit = bytesWithin(rpo);
   return bytes > limit ? `more than ${formatBytes(limit)} would take too long for the RPO` : undefined;
 }

@@ -69,12 +69,14 @@ export interface ScriptInput extends Pick<PointDatabase, 'mounts' | 'paths' | 'h
   readonly pod?: string;
   /** For `beforeStart`: whether the cluster continues from this member. `ask` only reads the files. */
   readonly seed?: 'ask' | 'yes' | 'no' | 'unknown';
+  /** For a local copy: how many MiB the PVC's files may have. */
+  readonly maxCopy?: number;
 }
 
 /** Returns undefined if the profile has no such script. Paths are arguments, so the shell never interprets them. */
 export function commandFor(
   script: Script,
-  { profile, mounts, paths, mode, hasNoShell, peers = [], pod = '', seed }: ScriptInput,
+  { profile, mounts, paths, mode, hasNoShell, peers = [], pod = '', seed, maxCopy }: ScriptInput,
 ): readonly string[] | undefined {
   if (hasNoShell === true)
     return script === 'fingerprint' || script === 'check' || script === 'health'
@@ -84,5 +86,13 @@ export function commandFor(
   if (text === '') return undefined;
   const source = script === 'beforeStart' ? text : `${setup}\n${text}`;
   const input = [mounts.join('\n'), paths.join('\n'), mode, peers.join('\n'), pod, seed ?? ''];
-  return ['sh', '-c', RUN_SCRIPT, 'antipode', source, ...input];
+  return [
+    'sh',
+    '-c',
+    RUN_SCRIPT,
+    'antipode',
+    source,
+    ...input,
+    ...(maxCopy === undefined ? [] : [`${maxCopy}`]),
+  ];
 }
