@@ -105,7 +105,8 @@ it('shows everything to a read-only user, and names the permission that the API 
   const before = await executions();
   await tabTo(page.getByRole('link', { name: KEY.name, exact: true }));
   await page.keyboard.press('Enter');
-  await page.getByText(missing).waitFor();
+  await page.getByRole('heading', { name: KEY.name, level: 1 }).waitFor();
+  await page.getByText(missing).first().waitFor();
   await tabTo(page.getByRole('button', { name: 'Run DR test', exact: true }));
   await page.keyboard.press('Enter');
   expect(await problemsOnAllScreens(page, 'live-reader')).toEqual([]);
