@@ -65,6 +65,7 @@ jobs:
           - region
           - replicators
           - selection
+          - short-rpo
           - undo
           - upgrade
           - velero

@@ -64,6 +64,8 @@ say() { printf '== %s  %s\n' "$(date +%T)" "$*"; }
 k() { local cluster=$1; shift; kubectl --kubeconfig="$LAB/kubeconfig/$cluster" "$@"; }
 # is_strict CLUSTER: whether it was created with REGIONS_STRICT=true, and so has a second node
 is_strict() { grep -qs 'role: worker' "$LAB/$1.yaml"; }
+# attaches CLUSTER: whether its CSI driver attaches volumes
+attaches() { [ "$(k "$1" get csidriver csi.lab.antipode.dev --ignore-not-found -o 'jsonpath={.spec.attachRequired}')" = true ]; }
 nodes() { echo "$1-control-plane"; if is_strict "$1"; then echo "$1-worker"; fi; }
 node_address() { "$RUNTIME" inspect -f "{{.NetworkSettings.Networks.$NETWORK.IPAddress}}" "$1"; }
 # address CLUSTER: prints the address at which the other clusters reach it

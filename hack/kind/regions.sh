@@ -9,6 +9,8 @@ storage() {
     k "$cluster" annotate storageclass standard storageclass.kubernetes.io/is-default-class- >/dev/null
     k "$cluster" apply --server-side -f "$ANTIPODE/hack/lab/csi-driver/crds" >/dev/null
     k "$cluster" wait --for=condition=Established --timeout=30s crd/volumesnapshotclasses.snapshot.storage.k8s.io >/dev/null
+    # A test may have switched to the driver that attaches, which `apply` cannot undo.
+    if attaches "$cluster"; then continue; fi
     if is_strict "$cluster"; then k "$cluster" apply -k "$HERE/csi"; else k "$cluster" apply -f "$HERE/csi/driver.yaml"; fi >/dev/null
   done
   for cluster in "${CLUSTERS[@]}"; do k "$cluster" -n kube-system rollout status daemonset/csi-lab daemonset/csi-lab-node --timeout=120s; done

@@ -20,9 +20,11 @@ const HABITS = '/storage/habits';
 export async function attachVolumes({ name }: Cluster): Promise<void> {
   const habits = { name: 'habits', configMap: null, hostPath: { path: HABITS, type: 'DirectoryOrCreate' } };
   const patch = JSON.stringify({ spec: { template: { spec: { volumes: [habits] } } } });
-  await bashWithLibrary(`k ${name} delete csidriver csi.lab.antipode.dev
-    k ${name} -n kube-system delete daemonset csi-lab csi-lab-node --cascade=foreground
-    k ${name} apply -k "$HERE/csi"
+  await bashWithLibrary(`if ! attaches ${name}; then
+      k ${name} delete csidriver csi.lab.antipode.dev
+      k ${name} -n kube-system delete daemonset csi-lab csi-lab-node --cascade=foreground
+      k ${name} apply -k "$HERE/csi"
+    fi
     k ${name} -n kube-system patch daemonset/csi-lab -p '${patch}'
     k ${name} -n kube-system rollout status daemonset/csi-lab daemonset/csi-lab-node --timeout=5m`);
 }

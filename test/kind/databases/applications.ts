@@ -6,10 +6,14 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 export const IMAGE = 'localhost/antipode-kind/applications:2';
+/** Only PostgreSQL and MariaDB, with mariadb-backup. */
+export const SQL_IMAGE = 'localhost/antipode-kind/sql:2';
 const PASSWORD = 'correct-horse';
 const WEB = readFileSync(join(import.meta.dirname, 'web.py'), 'utf8');
 
 interface Server {
+  /** @default IMAGE */
+  readonly image?: string;
   readonly port: number;
   readonly replicas?: number;
   readonly isParallel?: true;
@@ -30,6 +34,17 @@ interface Server {
   readonly isPatroni?: true;
 }
 
+const MARIADB = {
+  port: 3306,
+  env: { MARIADB_ROOT_PASSWORD: PASSWORD },
+  script: `
+      options="--no-defaults --datadir=$DATA --innodb-log-file-size=8M --skip-name-resolve"
+      [ -d $DATA/mysql ] || mariadb-install-db $options --skip-test-db
+      echo "CREATE DATABASE IF NOT EXISTS app;
+        GRANT ALL ON *.* TO root@'%' IDENTIFIED BY '$MARIADB_ROOT_PASSWORD';" >/tmp/init.sql
+      exec mariadbd $options --socket=/tmp/mysqld.sock --init-file=/tmp/init.sql`,
+};
+
 export const SERVERS = {
   postgresql: {
     port: 5432,
@@ -42,16 +57,9 @@ export const SERVERS = {
       chmod 700 $DATA
       exec postgres -D $DATA -c 'listen_addresses=*' -c unix_socket_directories=/tmp`,
   },
-  mysql: {
-    port: 3306,
-    env: { MARIADB_ROOT_PASSWORD: PASSWORD },
-    script: `
-      options="--no-defaults --datadir=$DATA --innodb-log-file-size=8M --skip-name-resolve"
-      [ -d $DATA/mysql ] || mariadb-install-db $options --skip-test-db
-      echo "CREATE DATABASE IF NOT EXISTS app;
-        GRANT ALL ON *.* TO root@'%' IDENTIFIED BY '$MARIADB_ROOT_PASSWORD';" >/tmp/init.sql
-      exec mariadbd $options --socket=/tmp/mysqld.sock --init-file=/tmp/init.sql`,
-  },
+  mysql: MARIADB,
+  // Without the web application in front of it.
+  mariadb: MARIADB,
   redis: {
     port: 6379,
     replicas: 2,
@@ -257,7 +265,7 @@ export function statefulSet(
   const variables = { HOME: '/tmp', DOMAIN: `${name}.$(NAMESPACE).svc.cluster.local`, ...derivedEnv };
   const container = (containerName: string, text: string) => ({
     name: containerName,
-    image: IMAGE,
+    image: server.image ?? IMAGE,
     command: ['sh', '-ec', text],
     envFrom: [{ secretRef: { name } }],
     env: [

@@ -96,7 +96,7 @@ def rabbitmq(host, port):
 
 verb, engine, port, *addresses = sys.argv[1:]
 connect = {'postgresql': postgresql, 'redis': redis, 'mongodb': mongodb, 'etcd': etcd, 'rabbitmq': rabbitmq,
-           'patroni': postgresql, 'galera': galera, 'redis-cluster': redis_cluster}.get(engine, web)
+           'patroni': postgresql, 'galera': galera, 'mariadb': galera, 'redis-cluster': redis_cluster}.get(engine, web)
 if verb == 'read':
     print(*map(int, connect(addresses[0], int(port))[1]()))
     sys.exit()

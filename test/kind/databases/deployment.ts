@@ -36,9 +36,9 @@ export class Deployment {
     return Array.from({ length: this.application.replicas ?? 1 }, (_, ordinal) => `db-${ordinal}`);
   }
 
-  async install(): Promise<void> {
+  async install(rpo = '1h'): Promise<void> {
     const { source, recovery, objective } = this.#clusters;
-    const { name, engine, nodePort, initialise = 'true' } = this.application;
+    const { name, engine, nodePort, image = IMAGE, initialise = 'true' } = this.application;
     await apply(source, ...objectsOf(this.application));
     await source.kubectl(['-n', name, 'rollout', 'status', 'statefulset', '--timeout=10m']);
     await waitFor({ what: `${name} to be initialised`, ...WAIT }, () => this.inServer(initialise));
@@ -53,7 +53,7 @@ export class Deployment {
     const metadata = { name, namespace: 'dr' };
     const client = {
       terminationGracePeriodSeconds: 1,
-      containers: [{ name: 'client', image: IMAGE, command }],
+      containers: [{ name: 'client', image, command }],
     };
     await apply(objective, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'dr' } });
     await waitFor({ what: 'the client to be admitted', ...WAIT }, () =>
@@ -70,12 +70,12 @@ export class Deployment {
     const spec = {
       source: { region: source.name },
       recovery: { region: recovery.name },
-      objectives: { rpo: '1h', rto: '10m' },
+      objectives: { rpo, rto: '10m' },
       failover: { stepTimeout: '10m' },
       resources: { namespaces: [name] },
       replication: {
         store: { s3 },
-        volumes: { mover: { allowLiveCopy: [`${name}/data-web-0`] } },
+        ...(engine === 'mysql' && { volumes: { mover: { allowLiveCopy: [`${name}/data-web-0`] } } }),
       },
     };
     await apply(objective, { apiVersion: API, kind: 'DRScenario', metadata, spec });
@@ -91,8 +91,8 @@ export class Deployment {
       await region.kubectl(['delete', 'namespace', name, '--ignore-not-found', '--wait=false']);
   }
 
-  inServer(script: string): Promise<string> {
-    return this.#clusters.source.kubectl([
+  inServer(script: string, region: Cluster = this.#clusters.source): Promise<string> {
+    return region.kubectl([
       '-n',
       this.application.name,
       'exec',
