@@ -223,6 +223,8 @@ osd class default list = *
 rgw data = ${home}/rgw
 rgw frontends = beast endpoint=${LOOPBACK}:${port}
 rgw thread pool size = 16
+rgw s3 auth use sts = true
+rgw sts key = ${randomBytes(8).toString('hex')}
 `,
   );
   const run = (program: string, ...args: string[]) =>
@@ -237,5 +239,13 @@ rgw thread pool size = 16
   // It creates the pools, for which the gateway would otherwise compete.
   const keys = ['--access-key', accessKeyId, '--secret-key', secretAccessKey];
   await run('radosgw-admin', 'user', 'create', '--uid', 'dr', '--display-name', 'dr', ...keys);
+  // The role that docs/configure/bucket.md describes.
+  const policy = (statement: object) =>
+    JSON.stringify({ Version: '2012-10-17', Statement: [{ Effect: 'Allow', ...statement }] });
+  const trust = policy({ Principal: { AWS: ['arn:aws:iam:::user/dr'] }, Action: ['sts:AssumeRole'] });
+  const rights = policy({ Action: ['s3:*'], Resource: ['arn:aws:s3:::*'] });
+  const role = '--role-name=antipode';
+  await run('radosgw-admin', 'role', 'create', role, `--assume-role-policy-doc=${trust}`);
+  await run('radosgw-admin', 'role-policy', 'put', role, '--policy-name=bucket', `--policy-doc=${rights}`);
   await serve(['radosgw', '-f', '-n', 'client.rgw'], env);
 }

@@ -27,7 +27,7 @@ const guarded =
   };
 
 function guardedStore(store: Store, guard: WriteGuard): Store {
-  const { versions } = store;
+  const { versions, issue } = store;
   const putStream = guarded(store.putStream.bind(store), guard);
   return {
     ...store,
@@ -36,6 +36,7 @@ function guardedStore(store: Store, guard: WriteGuard): Store {
     create: guarded(store.create.bind(store), guard),
     copy: guarded(store.copy.bind(store), guard),
     remove: guarded(store.remove.bind(store), guard),
+    ...(issue && { issue: guarded(issue, guard) }),
     ...(versions && {
       versions: {
         ...versions,

@@ -287,6 +287,14 @@ function serverMessage(error: Error): string | undefined {
     .slice(0, MAX_SERVER_MESSAGE_LENGTH);
 }
 
+/** The name, status and message of an SDK or network error. */
+export function detailOf(error: unknown): string {
+  if (!(error instanceof Error)) return 'unknown error';
+  const [status, message] = [statusOf(error), serverMessage(error)];
+  const name = textAt(error, 'code') ?? error.name;
+  return `${name}${status === undefined ? '' : `, HTTP ${status}`}${message === undefined ? '' : `: "${message}"`}`;
+}
+
 /** Converts an SDK or network error to a StoreError. Store errors pass unchanged. */
 export function explainS3(error: unknown, { bucket, endpoint, encryption }: S3StoreSpec): unknown {
   if (!(error instanceof Error) || error instanceof StoreError) return error;
@@ -300,13 +308,10 @@ export function explainS3(error: unknown, { bucket, endpoint, encryption }: S3St
     return new StoreError('StoreUnavailable', `${where} cannot be reached: ${error.message}`, {
       cause: error,
     });
-  const [status, message] = [statusOf(error), serverMessage(error)];
-  const name = textAt(error, 'code') ?? error.name;
-  const detail = `${name}${status === undefined ? '' : `, HTTP ${status}`}${message === undefined ? '' : `: "${message}"`}`;
   // No two servers refuse encryption with the same error, and Ceph gives no message.
   const hint =
-    encryption !== undefined && status !== undefined && remedy === UNKNOWN_REMEDY
+    encryption !== undefined && statusOf(error) !== undefined && remedy === UNKNOWN_REMEDY
       ? `. If the server is not set up for ${encryption.algorithm} encryption, configure its key management or remove ${FIELD}.encryption`
       : '';
-  return new StoreError(code, `${where} ${what} (${detail}): ${remedy}${hint}`, { cause: error });
+  return new StoreError(code, `${where} ${what} (${detailOf(error)}): ${remedy}${hint}`, { cause: error });
 }

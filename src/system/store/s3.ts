@@ -63,7 +63,10 @@ export function s3Access(
 ): S3Access {
   const connect = async (settings: S3Settings): Promise<S3> => {
     const library = await import('@aws-sdk/client-s3');
-    const client = new library.S3(configOf(spec, settings, proxyFor));
+    const client = new library.S3({
+      ...configOf(spec, settings, proxyFor),
+      forcePathStyle: spec.forcePathStyle,
+    });
     client.middlewareStack.add(
       (next, { commandName }) =>
         (request) => {
@@ -85,7 +88,7 @@ export function s3Access(
 }
 
 /** A server may quote the request. Even the access key ID is removed, because the two keys are easily swapped. */
-function withoutCredentials(error: unknown, { credentials }: S3Settings): unknown {
+export function withoutCredentials(error: unknown, { credentials }: S3Settings): unknown {
   if (!(error instanceof Error) || statusOf(error) === undefined) return error;
   for (const value of [credentials?.sessionToken, credentials?.secretAccessKey, credentials?.accessKeyId])
     if (value !== undefined) error.message = error.message.replaceAll(value, REDACTED);
@@ -100,16 +103,16 @@ export async function awsCredentials(region: string): Promise<AwsCredentials> {
 
 const quiet = (): void => undefined;
 
-function configOf(
-  { region, endpoint, forcePathStyle }: S3StoreSpec,
+/** It also suits the client of the token service. */
+export function configOf(
+  { region, endpoint }: Pick<S3StoreSpec, 'region' | 'endpoint'>,
   settings: S3Settings | undefined,
   proxyFor: ProxyFor,
-): S3ClientConfig {
+) {
   const agent = { keepAlive: true, maxSockets: MAX_SOCKETS };
   const ca = settings?.authority === undefined ? {} : { ca: settings.authority };
   return {
     region,
-    forcePathStyle,
     ...definedFields({ endpoint, credentials: settings?.credentials }),
     // Retries happen in retry.ts, where a signal can interrupt the backoff.
     maxAttempts: 1,
@@ -127,7 +130,7 @@ function configOf(
       httpAgent: new HttpAgent(agent),
       httpsAgent: proxiedHttpsAgent(proxyFor, { ...agent, ...ca }),
     },
-  };
+  } satisfies S3ClientConfig;
 }
 
 /** The SDK sends only a CRC32, which some servers do not accept. The body exists only once it has built the request. */

@@ -4,6 +4,7 @@
  */
 import type { ObjectLockSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
 import type { Instant, Millis } from '../../domain/base/time.ts';
+import type { Scope } from '../../domain/data/mover/bucket-policy.ts';
 import type { Keyring, RecoveryKey } from '../../domain/objects/point-format/recovery-key.ts';
 import type { RateLimiter } from './rate-limit.ts';
 
@@ -68,6 +69,28 @@ export interface Store {
   readonly versions?: Versions;
   /** The algorithm with which an S3 server reports that it has encrypted an object, if any. @throws StoreError */
   readonly serverEncryption?: (key: string, signal: AbortSignal) => Promise<string | undefined>;
+  /** Absent unless the store is an S3 bucket with a key in a Secret. Call it through region-credentials.ts. */
+  readonly issue?: Issue;
+}
+
+/**
+ * Obtains temporary credentials.
+ * @returns why the store cannot issue any, but only if it never has. @throws StoreError
+ */
+export type Issue = (request: IssueRequest, signal: AbortSignal) => Promise<Issued | string>;
+
+export interface IssueRequest {
+  readonly scope: Scope;
+  /** At least an hour. The store may grant less. */
+  readonly life: Millis;
+  /** Writes nothing to the store, and so binds no other process. */
+  readonly isUnrecorded?: boolean;
+}
+
+export interface Issued {
+  readonly credentials: Record<'accessKeyId' | 'secretAccessKey' | 'sessionToken', string>;
+  /** By the server's clock. */
+  readonly expiresAt: Instant;
 }
 
 /** One version of an object in a versioned bucket, or the marker that its deletion left. */

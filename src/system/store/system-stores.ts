@@ -6,6 +6,7 @@ import { gcsStore } from './gcs.ts';
 import { type S3Deps, s3Store } from './s3.ts';
 import { StoreError } from './store.ts';
 import type { OpenStore } from './stores.ts';
+import { s3Issuer } from './system-sts.ts';
 
 interface OpenerDeps extends Omit<S3Deps, 'secrets'> {
   /** The size of the libuv thread pool, which serves file operations and hostname lookups. */
@@ -15,7 +16,12 @@ interface OpenerDeps extends Omit<S3Deps, 'secrets'> {
 export function storeOpener(deps: OpenerDeps): OpenStore {
   const slots = createFileSlots(deps.threads, deps.clock);
   return ({ filesystem, s3, azure, gcs }, secrets) => {
-    if (s3 !== undefined) return s3Store(s3, { ...deps, secrets });
+    if (s3 !== undefined) {
+      const [store, name] = [s3Store(s3, { ...deps, secrets }), s3.credentialsSecret];
+      return name === undefined
+        ? store
+        : { ...store, issue: s3Issuer(s3, name, store, { ...deps, secrets }) };
+    }
     if (azure !== undefined) return azureStore(azure, { ...deps, secrets });
     if (gcs !== undefined) return gcsStore(gcs, { ...deps, secrets });
     if (filesystem !== undefined) return filesystemStore(filesystem.path, deps.random, slots);

@@ -1,0 +1,58 @@
+/** Which part of a bucket a Pod in a region may use, and the IAM policy that says so. Pure. */
+import type { S3StoreSpec } from '../../../api/v1alpha1/dr-scenario-store.ts';
+
+/** Prefixes of keys, below the store's own prefix. */
+export interface Scope {
+  /** To list and read. */
+  readonly read: readonly [string, ...string[]];
+  readonly write?: readonly string[];
+  readonly remove?: readonly string[];
+}
+
+export const isAws = ({ endpoint }: S3StoreSpec): boolean =>
+  endpoint === undefined || /\.amazonaws\.com(\.cn)?(:\d+)?$/.test(endpoint);
+
+/** STS accepts no longer policy. */
+const MAX_LENGTH = 2048;
+
+/** No policy reaches an earlier version, so in a versioned bucket a region can hide data, but not destroy it. */
+export function bucketPolicy(spec: S3StoreSpec, scope: Scope): object {
+  const whole = policyWith((path) => path, spec, scope);
+  return JSON.stringify(whole).length <= MAX_LENGTH
+    ? whole
+    : policyWith((path) => path.replace(/^(.{80}).+(.{80})$/, '$1*$2'), spec, scope);
+}
+
+function policyWith(
+  shorten: (path: string) => string,
+  spec: S3StoreSpec,
+  { read, write = [], remove = [] }: Scope,
+): object {
+  const { bucket, prefix, region } = spec;
+  const isGovernment = region.startsWith('us-gov-');
+  const partition = isGovernment ? 'aws-us-gov' : `aws${region.startsWith('cn-') ? '-cn' : ''}`;
+  const arn = `arn:${isAws(spec) ? partition : 'aws'}:s3:::${bucket}`;
+  const pattern = (start: string): string =>
+    `${shorten(prefix === undefined ? start : `${prefix}/${start}`)}*`;
+  const allow = (Action: string, starts: readonly string[]) =>
+    starts.length === 0
+      ? []
+      : [{ Effect: 'Allow', Action, Resource: starts.map((one) => `${arn}/${pattern(one)}`) }];
+  // AWS reports a missing key as missing only to those who may list the bucket, and a read has no prefix.
+  const Condition = {
+    [isAws(spec) ? 'StringLikeIfExists' : 'StringLike']: { 's3:prefix': read.map(pattern) },
+  };
+  const Statement = [
+    { Effect: 'Allow', Action: 's3:ListBucket', Resource: arn, Condition },
+    ...allow('s3:GetObject', read),
+    ...allow('s3:PutObject', write),
+    ...allow('s3:DeleteObject', remove),
+    // On MinIO, s3:DeleteObject includes it.
+    { Effect: 'Deny', Action: 's3:DeleteObjectVersion', Resource: `${arn}/*` },
+    // For a bucket whose default encryption has a KMS key. A session never exceeds the rights of its issuer.
+    ...(isAws(spec)
+      ? [{ Effect: 'Allow', Action: ['kms:Decrypt', 'kms:GenerateDataKey'], Resource: '*' }]
+      : []),
+  ];
+  return { Version: '2012-10-17', Statement };
+}

@@ -1,0 +1,38 @@
+/** Chooses the credentials for an S3 bucket that may leave the operator for a Pod in a region. */
+import type { S3StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
+import type { Instant } from '../../domain/base/time.ts';
+import { type AwsCredentials, readSettings, type SecretReader } from './secrets.ts';
+import type { IssueRequest, Store } from './store.ts';
+
+export interface CredentialsSource {
+  readonly store: Store;
+  readonly s3: S3StoreSpec;
+  readonly secrets: SecretReader;
+  /** `volumes.mover.credentialsSecret`: a second key, which the user has limited. */
+  readonly secondKey?: string | undefined;
+}
+
+export interface RegionCredentials {
+  /** Undefined: the Pod uses its own workload identity. */
+  readonly credentials: AwsCredentials | undefined;
+  /** Set if they are temporary. */
+  readonly expiresAt?: Instant;
+}
+
+/**
+ * The second key if there is one, or else temporary credentials. Only a store that has never issued any gives its own key.
+ * @throws StoreError, KubeError
+ */
+export async function regionCredentials(
+  { store, s3, secrets, secondKey }: CredentialsSource,
+  request: IssueRequest,
+  signal: AbortSignal,
+): Promise<RegionCredentials> {
+  const issued = secondKey === undefined ? await store.issue?.(request, signal) : undefined;
+  if (typeof issued === 'object') return issued;
+  const field = secondKey && 'volumes.mover.credentialsSecret';
+  const credentialsSecret = secondKey ?? s3.credentialsSecret;
+  return {
+    credentials: (await readSettings({ ...s3, credentialsSecret }, secrets, signal, field)).credentials,
+  };
+}

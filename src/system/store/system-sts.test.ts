@@ -1,0 +1,163 @@
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import { text } from 'node:stream/consumers';
+import { afterEach, beforeEach, expect, test } from 'vitest';
+import { s3 as s3Spec } from '../../api/v1alpha1/dr-scenario-store.ts';
+import { type Clock, instant, minutes, tick } from '../../domain/base/time.ts';
+import { regionCredentials } from './region-credentials.ts';
+import type { IssueRequest } from './store.ts';
+import { storeOpener } from './system-stores.ts';
+
+const { signal } = new AbortController();
+const REQUEST: IssueRequest = { scope: { read: ['own/'] }, life: minutes(12 * 60) };
+
+const healthy = () => ({
+  tokenStatus: 200,
+  maxSeconds: 12 * 3600,
+  /** What a session may list. */
+  reach: 'own/',
+  isReadOnly: false,
+  now: 0,
+  sessions: 0,
+  keys: new Set<string>(),
+});
+let bucket = healthy();
+
+function answer(method: string, url: URL, isSession: boolean, form: URLSearchParams): [number, string] {
+  const error = (status: number, code: string): [number, string] => [
+    status,
+    `<Error><Code>${code}</Code></Error>`,
+  ];
+  if (method === 'POST') {
+    const life = Number(form.get('DurationSeconds'));
+    if (bucket.tokenStatus !== 200) return error(bucket.tokenStatus, 'Refused');
+    if (life > bucket.maxSeconds) return error(400, 'InvalidParameterValue');
+    bucket.sessions += 1;
+    const fields = `<AccessKeyId>session-${bucket.sessions}</AccessKeyId><SecretAccessKey>s</SecretAccessKey><SessionToken>t</SessionToken><Expiration>${new Date(bucket.now + life * 1000).toISOString()}</Expiration>`;
+    return [
+      200,
+      `<AssumeRoleResponse><AssumeRoleResult><Credentials>${fields}</Credentials></AssumeRoleResult></AssumeRoleResponse>`,
+    ];
+  }
+  const prefix = url.searchParams.get('prefix');
+  if (prefix !== null)
+    return isSession && !prefix.startsWith(bucket.reach)
+      ? error(403, 'AccessDenied')
+      : [200, '<ListBucketResult/>'];
+  if (method === 'PUT' && bucket.isReadOnly) return error(403, 'AccessDenied');
+  if (method === 'PUT') bucket.keys.add(url.pathname);
+  return bucket.keys.has(url.pathname) ? [200, ''] : error(404, 'NoSuchKey');
+}
+
+const server = createServer((request, response) => {
+  void text(request).then((body) => {
+    const url = new URL(request.url ?? '', 'http://127.0.0.1');
+    const isSession = request.headers['x-amz-security-token'] !== undefined;
+    const [status, xml] = answer(request.method ?? '', url, isSession, new URLSearchParams(body));
+    response.writeHead(status).end(xml);
+  });
+});
+beforeEach(async () => {
+  bucket = healthy();
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+});
+afterEach(async () => {
+  server.close().closeAllConnections();
+  await once(server, 'close');
+});
+
+/** @returns what a new process hands to a region */
+function anOperator(secondKey?: string) {
+  const address = server.address();
+  const endpoint = `http://127.0.0.1:${typeof address === 'object' ? address?.port : 0}`;
+  const s3 = s3Spec.parse({ bucket: 'points', endpoint, forcePathStyle: true, credentialsSecret: 'whole' });
+  const secrets = async (name: string) => ({ accessKeyId: btoa(name), secretAccessKey: btoa('secret') });
+  const clock: Clock = {
+    now: () => instant(bucket.now),
+    tick: () => tick(bucket.now),
+    sleep: async () => undefined,
+    yield: async () => undefined,
+  };
+  const store = storeOpener({ clock, random: () => 0, threads: 4, proxyFor: () => undefined })(
+    { s3 },
+    secrets,
+  );
+  return async (request = REQUEST) => {
+    const { credentials, expiresAt } = await regionCredentials(
+      { store, s3, secrets, secondKey },
+      request,
+      signal,
+    );
+    return { id: credentials?.accessKeyId, expiresAt };
+  };
+}
+
+test('tasks share a session for ten minutes, if they have the same scope', async () => {
+  const handOut = anOperator();
+
+  expect(await handOut()).toEqual({ id: 'session-1', expiresAt: REQUEST.life });
+  expect(await handOut()).toMatchObject({ id: 'session-1' });
+  expect(await handOut({ ...REQUEST, scope: { read: ['own/'], write: ['own/'] } })).toMatchObject({
+    id: 'session-2',
+  });
+  bucket.now += minutes(10);
+  expect(await handOut()).toMatchObject({ id: 'session-3' });
+});
+
+test('a life that the server refuses is shortened', async () => {
+  bucket.maxSeconds = 3600;
+
+  expect(await anOperator()()).toMatchObject({ expiresAt: minutes(60) });
+});
+
+test('a second key is used as it is', async () => {
+  expect(await anOperator('second')()).toEqual({ id: 'second' });
+});
+
+test.each([
+  ['has no token service', { tokenStatus: 405 }],
+  ['fails on such requests', { tokenStatus: 500 }],
+  ['ignores the policy', { reach: '' }],
+  ['rejects its own sessions', { reach: 'nothing' }],
+])('a store that %s gives its own key, until that is repaired', async (_, fault) => {
+  const handOut = anOperator();
+  Object.assign(bucket, fault);
+
+  expect(await handOut()).toEqual({ id: 'whole' });
+  bucket = { ...healthy(), now: minutes(10) };
+  expect(await handOut()).toMatchObject({ id: 'session-1' });
+});
+
+test('an outage at the first request does not give the key away', async () => {
+  bucket.tokenStatus = 503;
+
+  await expect(anOperator()()).rejects.toMatchObject({ code: 'StoreUnavailable' });
+});
+
+test.each([400, 403, 405, 500, 503])('after a success, HTTP %i never gives the key away', async (status) => {
+  const handOut = anOperator();
+  await handOut();
+  bucket.tokenStatus = status;
+
+  bucket.now = minutes(5 * 60);
+  expect(await handOut()).toMatchObject({ id: 'session-1' });
+  bucket.now = minutes(7 * 60);
+  await expect(handOut()).rejects.toMatchObject({ code: 'StoreUnavailable' });
+  await expect(anOperator()()).rejects.toMatchObject({ code: 'StoreUnavailable' });
+});
+
+test('a read-only bucket still issues sessions, and gets its marker later', async () => {
+  const handOut = anOperator();
+  bucket.isReadOnly = true;
+
+  expect(await handOut()).toMatchObject({ id: 'session-1' });
+  Object.assign(bucket, { isReadOnly: false, now: minutes(10) });
+  await handOut();
+  expect([...bucket.keys]).toEqual(['/points/antipode/issuers/whole']);
+});
+
+test('an unrecorded request writes nothing', async () => {
+  await anOperator()({ ...REQUEST, isUnrecorded: true });
+
+  expect(bucket.keys.size).toBe(0);
+});
