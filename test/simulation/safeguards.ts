@@ -411,6 +411,16 @@ export const SAFEGUARDS: Record<string, Safeguard> = {
       },
     ],
   },
+  'files-last': {
+    description: 'Taking the snapshots of files after those of databases',
+    edits: [
+      {
+        file: 'src/replication/volumes/capture-volumes.ts',
+        from: '? wanted : []',
+        to: '? wanted.slice(0, 0) : []',
+      },
+    ],
+  },
   unlock: {
     description: 'Removing a lock that its script left behind',
     edits: [

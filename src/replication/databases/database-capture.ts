@@ -100,6 +100,10 @@ export class DatabaseCapture {
       .flat();
   }
 
+  hasDatabase(claim: string): boolean {
+    return this.#on(claim).length > 0;
+  }
+
   isLocked(claim: string): boolean {
     return this.#on(claim).some(({ isLocked }) => isLocked);
   }

@@ -124,7 +124,7 @@ function setup(scripts: Partial<DatabaseProfile>, storage: Parameters<typeof sou
   };
 }
 
-test('the primary is flushed and copied after its replicas, with the other PVCs and without a lock', async () => {
+test('the primary is flushed and copied after its replicas, without a lock', async () => {
   const flush = '[ $NAME != db-1 ] || echo "> flush"';
   const { events, volumes } = await setup({ flush, hold: LOCKING.hold })();
 
@@ -142,6 +142,10 @@ test('members are locked one at a time, even if a group snapshot is possible', a
   expect((await setup(LOCKING, { hasGroups: true })()).events).toContain(
     'lock db-2, db-2, free db-2, lock db-0, db-0, free db-0, lock db-1, db-1',
   );
+});
+
+test('files get their snapshot after the primary has been copied and unlocked', async () => {
+  expect((await setup(LOCKING)()).events).toContain('lock db-1, db-1, free db-1, files');
 });
 
 test('a group snapshot needs no order', async () => {

@@ -41,7 +41,13 @@ import {
   mustAbandon,
   type VolumeCapturePlan,
 } from './plan-capture.ts';
-import { protectGroups, readGroupSnapshots, withGroupPurpose } from './snapshot/groups.ts';
+import {
+  type PossibleGroup,
+  possibleGroups,
+  protectGroups,
+  readGroupSnapshots,
+  withGroupPurpose,
+} from './snapshot/groups.ts';
 import { type RequestedSnapshots, requestAllSnapshots } from './snapshot/request-snapshots.ts';
 import {
   readSnapshotDetails,
@@ -69,6 +75,9 @@ export interface VolumeCapture {
 interface CaptureRun extends VolumeCapturePlan {
   /** When the current round started. */
   readonly since: Tick;
+  readonly possibleGroups: readonly PossibleGroup[];
+  /** The keys of the PVCs that get their snapshots after the databases' last round. */
+  readonly files: ReadonlySet<string>;
   readonly requested: RequestedSnapshots;
   /** The times of the snapshots so far. */
   readonly cutAt: readonly Instant[];
@@ -87,6 +96,8 @@ export async function captureVolumes(
   const capture: CaptureRun = {
     ...planned,
     since: planned.clock.tick(),
+    possibleGroups: [],
+    files: new Set(),
     requested: { groups: [], singles: [] },
     cutAt: [],
     waited: millis(0),
@@ -105,16 +116,35 @@ function without(capture: CaptureRun, problems: Problems): CaptureRun {
   return { ...capture, failed, wanted: capture.wanted.filter(({ claim }) => !failed.has(objectKey(claim))) };
 }
 
+const wantedIn = (round: number, { wanted, files, databases }: CaptureRun) =>
+  wanted.filter(({ claim }) => {
+    const key = objectKey(claim);
+    return round === (files.has(key) ? databases.lastRound + 1 : databases.roundOf(key));
+  });
+
+/**
+ * Plans the snapshots of the last round. Only it has groups, whose names would collide otherwise.
+ * An application writes a file before the row that names it, so the PVCs without a database wait for one more round,
+ * unless a hook keeps them still or one snapshot has both. The mover's live copies come last in any case.
+ */
+async function planLastRound(capture: CaptureRun, signal: AbortSignal): Promise<CaptureRun> {
+  const { databases, choices } = capture;
+  const wanted = wantedIn(databases.lastRound, capture);
+  const groups = await possibleGroups(wanted, capture, signal);
+  const files = (choices.keys().some((claim) => databases.hasDatabase(claim)) ? wanted : [])
+    .map((one) => groups.find(({ members }) => members.includes(one))?.members ?? [one])
+    .map((together) => together.map(({ claim }) => objectKey(claim)))
+    .filter((keys) => !keys.some((key) => databases.hasDatabase(key)))
+    .filter((keys) => keys.some((key) => choices.get(key)?.surveyed.isQuiesced !== true));
+  return { ...capture, possibleGroups: groups, files: new Set(files.flat()) };
+}
+
 /** Takes the snapshots of one round. */
 async function snapshotRound(round: number, before: CaptureRun, signal: AbortSignal): Promise<CaptureRun> {
   const { databases, regions } = before;
-  const due = (run: CaptureRun): CaptureRun => ({
-    ...run,
-    wanted: run.wanted.filter(({ claim }) => databases.roundOf(objectKey(claim)) === round),
-  });
+  const due = (run: CaptureRun): CaptureRun => ({ ...run, wanted: wantedIn(round, run) });
   await databases.lock('snapshots', signal, before.failed);
-  const isEarlyRound = round < databases.lastRound;
-  const { requested, refused } = await requestAllSnapshots({ ...due(before), isEarlyRound }, signal);
+  const { requested, refused } = await requestAllSnapshots(due(before), signal);
   const capture = without(before, new Map([...missedGroups(before, requested), ...refused]));
   if (mustAbandon(capture)) return capture;
   const { reached, problems, waited } = await waitFor('cut', due(capture), requested, signal);
@@ -123,7 +153,10 @@ async function snapshotRound(round: number, before: CaptureRun, signal: AbortSig
   return {
     ...without(capture, problems),
     waited,
-    requested: { groups: requested.groups, singles: [...before.requested.singles, ...requested.singles] },
+    requested: {
+      groups: [...before.requested.groups, ...requested.groups],
+      singles: [...before.requested.singles, ...requested.singles],
+    },
     cutAt: [...before.cutAt, ...[...taken.values()].map(({ cutAt }) => cutAt)],
   };
 }
@@ -161,7 +194,8 @@ async function takeSnapshots(whole: CaptureRun, signal: AbortSignal): Promise<Vo
   const rpo = parseDuration(spec.objectives.rpo) ?? millis(0);
   const hasHooks = hasCaptureHooks(spec.replication.hooks);
   let capture = whole;
-  for (let round = 0; round <= databases.lastRound; round += 1) {
+  for (let round = 0; round <= databases.lastRound + Number(capture.files.size > 0); round += 1) {
+    if (round === databases.lastRound) capture = await planLastRound(capture, signal);
     await databases.startRound(round, signal);
     await databases.copyLocally({ rpo, hasHooks }, capture.failed, signal);
     capture = await snapshotRound(round, { ...capture, since: clock.tick() }, signal);

@@ -1,6 +1,7 @@
 /** The faults of the clustered database, and the other actions that its runs may use. */
 import type { Setup } from '../sequence.ts';
-import { PRIMARY, REPLICA } from '../world/database.ts';
+import { createClaim } from '../world/applications.ts';
+import { PRIMARY, REPLICA, UPLOADS } from '../world/database.ts';
 import { type Actions, choice } from './action.ts';
 
 const weight = ({ database }: Setup): number => (database === 'cluster' ? 5 : 0);
@@ -55,6 +56,11 @@ export const DATABASE_ACTIONS: Actions = {
   'deny-exec': {
     weight: () => 0,
     choices: ({ faults }) => choice('200s', () => faults.begin('exec denied', 200)),
+  },
+  /** Only for stored sequences: the model's application has no second program that would write to it. */
+  'add-uploads': {
+    weight: () => 0,
+    choices: ({ regions: [home] }) => choice('', () => createClaim(home, 'login', UPLOADS)),
   },
   'kill-hold': {
     weight: (setup) => (setup.copies === 'live' && setup.backups !== 'local' ? weight(setup) : 0),

@@ -41,6 +41,7 @@ export const CHECKS = {
   'served-while-down': 'Databases work',
   'outage-not-shown': 'Databases work',
   'members-diverged': 'Databases work',
+  'row-without-file': 'Databases work',
   'rival-primary': 'Databases work',
   'rival-reached': 'Databases work',
   'clients-held': 'Databases work',

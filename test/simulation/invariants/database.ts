@@ -1,9 +1,12 @@
 /** A clustered database is reported as it is, keeps one history, and is never left locked. */
+import { textAt } from '../../../src/api/fields.ts';
 import { drTestNamespace } from '../../../src/domain/data/transforms/test-namespaces.ts';
-import { type Member, PRIMARY, REPLICA } from '../world/database.ts';
+import { type Member, PRIMARY, REPLICA, UPLOADS } from '../world/database.ts';
 import { type Execution, type Scenario, scenariosOf, unfinished } from '../world/resources.ts';
 import type { World } from '../world/world.ts';
 import type { Stopwatch } from './stopwatch.ts';
+
+const POINT_LABEL = 'antipode.dev/volume-point';
 
 /** Until the next capture has ended. */
 const noticeSeconds = (world: World): number => world.rpoSeconds + 60;
@@ -49,6 +52,25 @@ export function watchLocalCopies(world: World): void {
         lost && `${lost.claim} was read from a local copy that had been deleted`,
       );
   });
+}
+
+/** A row may name a file that was written a moment earlier, so no snapshot of the files may overtake the database's. */
+export function watchCopyOrder(world: World): void {
+  for (const { api } of world.regions)
+    api.onChange(({ object }) => {
+      if (object.kind !== 'VolumeSnapshot') return;
+      const point = object.metadata.labels?.[POINT_LABEL];
+      const { files = [], rows = [] } = Object.groupBy(
+        api.all('VolumeSnapshot', 'login').filter(({ metadata }) => metadata.labels?.[POINT_LABEL] === point),
+        ({ spec }) => (spec.source.persistentVolumeClaimName === UPLOADS ? 'files' : 'rows'),
+      );
+      if (files.length > 0)
+        world.judge(
+          'row-without-file',
+          rows.some((snapshot) => textAt(snapshot, 'status', 'creationTime') === undefined) &&
+            `the files of ${point} can be older than its database`,
+        );
+    });
 }
 
 const MAX_RIVAL_SECONDS = 10;

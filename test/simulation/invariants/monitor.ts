@@ -18,7 +18,7 @@ import { watchAcceptance } from './acceptance.ts';
 import { watchConsent } from './consent.ts';
 import { checkCopies } from './copies.ts';
 import { noteDamage } from './damage.ts';
-import { checkDatabase, watchLocalCopies, watchServing } from './database.ts';
+import { checkDatabase, watchCopyOrder, watchLocalCopies, watchServing } from './database.ts';
 import { checkDnsEdits } from './dns.ts';
 import { watchEffects } from './effects.ts';
 import { watchEverydayRestores } from './everyday-restores.ts';
@@ -187,6 +187,7 @@ export function monitor(world: World): Stopwatch {
   if (world.setup.copies === 'snapshots') watchMethods(world);
   if (world.setup.backups === 'logged') watchLogs(world);
   if (world.setup.backups === 'local') watchLocalCopies(world);
+  if (world.setup.database === 'cluster') watchCopyOrder(world);
   watchConsent(world);
   watchPointRemovals(world);
   watchEffects(world);

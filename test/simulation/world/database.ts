@@ -44,6 +44,8 @@ export const profileOf = ({ backups, election }: Setup) => ({
   ...(election === 'fixed' && { drain: '', follow: '' }),
 });
 export const [PRIMARY, REPLICA] = ['web-0', 'web-1'];
+/** A PVC with files that its rows name. */
+export const UPLOADS = 'attachments';
 const TICK_MILLIS = 500;
 const PAUSE_MILLIS = 60_000;
 const LOG_IDLE_MILLIS = 20 * 60_000;

@@ -50,7 +50,7 @@ export function withGroupPurpose(
 }
 
 /** A group snapshot that can be requested. */
-interface PossibleGroup extends RequestedGroup {
+export interface PossibleGroup extends RequestedGroup {
   readonly object: KubeObject;
 }
 
@@ -59,14 +59,13 @@ interface PossibleGroup extends RequestedGroup {
  * @throws KubeError if a region is unreachable; code `AlreadyExists` if another capture uses this recovery point name
  */
 export async function requestGroupSnapshots(
-  wanted: readonly SnapshotRequest[],
-  context: GroupContext,
+  possible: readonly PossibleGroup[],
+  source: Cluster,
   signal: AbortSignal,
 ): Promise<readonly RequestedGroup[]> {
-  const possible = await possibleGroups(wanted, context, signal);
   const created = await inParallel(possible, MAX_PARALLEL_REQUESTS, async ({ object, ...group }) => {
     try {
-      await context.regions.source.create(object, signal);
+      await source.create(object, signal);
       return [group];
     } catch (error) {
       if (!isRefusal(error)) throw error;

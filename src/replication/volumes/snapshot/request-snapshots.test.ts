@@ -6,6 +6,7 @@ import type { KubeObject } from '../../../api/object.ts';
 import { type Millis, minutes, tick } from '../../../domain/base/time.ts';
 import { ownerMetadataFor } from '../kinds.ts';
 import { createDriverKnowledge } from './driver-knowledge.ts';
+import { possibleGroups } from './groups.ts';
 import { requestAllSnapshots } from './request-snapshots.ts';
 
 const SNAPSHOTS = 'snapshot.storage.k8s.io';
@@ -45,10 +46,13 @@ function setup(react: (object: KubeObject, cluster: MemoryCluster) => void) {
   const trials = createDriverKnowledge(clock);
   const wanted = claims.map((claim) => ({ claim, snapshotClass: 'fast', driver: DRIVER }));
   const regions = { source: source.cluster, recovery: memoryCluster('eu-north', served).cluster };
-  const request = (point: string) => {
+  const request = async (point: string) => {
     const since = clock.tick();
     const input = { wanted, point, creator, regions, trials, since, timeout: TIMEOUT, clock, log: silent };
-    return requestAllSnapshots(input, signal);
+    return requestAllSnapshots(
+      { ...input, possibleGroups: await possibleGroups(wanted, input, signal) },
+      signal,
+    );
   };
   const namesOf = (kind: string) =>
     [...source.objects.values()]

@@ -10,7 +10,12 @@ import type { Log } from '../../../system/runtime/log.ts';
 import type { DatabaseCapture } from '../../databases/database-capture.ts';
 import { removeGroups } from '../clean/remove-snapshots.ts';
 import type { DriverKnowledge } from './driver-knowledge.ts';
-import { type RequestedGroup, readGroupSnapshots, requestGroupSnapshots } from './groups.ts';
+import {
+  type PossibleGroup,
+  type RequestedGroup,
+  readGroupSnapshots,
+  requestGroupSnapshots,
+} from './groups.ts';
 import { readSnapshots, requestSnapshots, type SnapshotRequest, type SnapshotScope } from './snapshots.ts';
 import { waitForSnapshots } from './wait-for-snapshots.ts';
 
@@ -33,8 +38,8 @@ export interface SnapshotsRequest extends SnapshotScope {
   readonly timeout: Millis;
   readonly clock: Pick<Clock, 'tick' | 'sleep'>;
   readonly log: Log;
-  /** Only the last round takes group snapshots, whose names would collide otherwise. */
-  readonly isEarlyRound?: boolean;
+  /** Those whose members are all wanted are requested. */
+  readonly possibleGroups: readonly PossibleGroup[];
   readonly databases?: Pick<DatabaseCapture, 'isLocked' | 'unlock'>;
 }
 
@@ -48,7 +53,8 @@ export async function requestAllSnapshots(
 ): Promise<{ readonly requested: RequestedSnapshots; readonly refused: ReadonlyMap<string, string> }> {
   const { wanted, regions, trials } = request;
   const { source } = regions;
-  const groups = request.isEarlyRound === true ? [] : await requestGroupSnapshots(wanted, request, signal);
+  const due = request.possibleGroups.filter(({ members }) => members.every((one) => wanted.includes(one)));
+  const groups = await requestGroupSnapshots(due, source, signal);
   const grouped = new Set(groups.flatMap(({ members }) => members));
   const singles = wanted.filter((item) => !grouped.has(item));
   const refused = await requestSingles(singles, request, signal);
