@@ -57,7 +57,7 @@ export function referencePages(
     GENERATED,
     definition.description,
     `\`${API_VERSION}\`, ${scope === 'Cluster' ? 'cluster-scoped' : 'namespaced'}, in kubectl ${names}.`,
-    'A field marked \\* is required in the spec, and always present in the status, if its parent is.',
+    'A field marked \\* is required in the spec, and always present in the status, if its parent is. Names follow the rules of Kubernetes. A duration has whole numbers, largest unit first, such as `30s`, `1h30m` or `7d`.',
     ...(splitsStatus ? [`The status has [its own page](${statusPath}).`] : []),
     '## Spec',
     ...fieldSections('spec', specFields, spec.required ?? []),
@@ -179,6 +179,9 @@ function typeOf(schema: StructuralSchema): string {
   return schema.format === 'date-time' ? 'time' : (schema.type ?? 'any');
 }
 
+/** A third of the fields have one of these, so the top of the page states them. */
+const COMMON_FORMAT = /^must be a (name of lower-case|duration in whole numbers)/;
+
 /** The field's limits. Validation messages are quoted as errors, because they describe invalid values. */
 function limitsOf(schema: StructuralSchema): readonly string[] {
   const rules = [schema, schema.items].flatMap((node) => node?.['x-kubernetes-validations'] ?? []);
@@ -187,7 +190,9 @@ function limitsOf(schema: StructuralSchema): readonly string[] {
     ...(rules.length === 0 && schema.format === undefined ? longest(schema.maxLength) : []),
     ...range('Entries', schema.minItems, schema.maxItems ?? schema.maxProperties),
     ...keysOf(schema),
-    ...rules.map(({ message }) => `Validation error: "${message}".`),
+    ...rules
+      .filter(({ message }) => !COMMON_FORMAT.test(message))
+      .map(({ message }) => `Validation error: "${message}".`),
   ];
 }
 

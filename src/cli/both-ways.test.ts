@@ -59,7 +59,7 @@ describe('antipode switchover and failback', () => {
       1,
       'must allow fencing',
       scenario({
-        status: { ...status, conditions: [{ ...closable, status: 'False', reason: 'MayNotClose' }] },
+        status: { ...status, conditions: [{ ...closable, status: 'False', reason: 'MayNotFence' }] },
       }),
     ],
     ['switchover shop', 2, 'pass --yes to switch over', inPrimary],

@@ -58,7 +58,7 @@ it.each(['Fail back…', 'Fail over…'])(
 it('explains why a switchover is not possible', async () => {
   cluster.put(
     'drscenarios',
-    scenario('shop', { conditions: [aCondition('Closable', 'False', 'MayNotClose')] }),
+    scenario('shop', { conditions: [aCondition('Closable', 'False', 'MayNotFence')] }),
   );
   const page = await open('#/scenario/dr/shop');
   await page.getByText('a region cannot be fenced').waitFor();

@@ -15,7 +15,7 @@ export const aCondition = (type: string, status: Condition['status'], reason: st
   lastTransitionTime: AT,
 });
 
-export const closable = aCondition('Closable', 'True', 'MayClose');
+export const closable = aCondition('Closable', 'True', 'MayFence');
 export const fenced = aCondition('Fenced', 'True', 'OtherRegionClosed');
 
 export const plannedMove: MovePlan = { epoch: 6, from: side('eu-west'), to: side('eu-north'), planned: true };

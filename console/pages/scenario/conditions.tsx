@@ -41,7 +41,7 @@ export function Conditions({ conditions, problems, now }: Props) {
           <Row key={condition.type}>
             <RowName>
               <State mark={markOf(condition)}>
-                {condition.type}: {condition.status}
+                {condition.type === 'Closable' ? 'Fencing permitted' : condition.type}: {condition.status}
               </State>
             </RowName>
             <Cell label="Reason">{condition.reason}</Cell>

@@ -28,6 +28,6 @@ test('an outage of the recovery region hides no other problem, and no condition 
   const { detail, text } = statusWith('north');
 
   expect(detail.scenario.outage).toBe('north');
-  expect(text).toContain('RegionSilent');
+  expect(text).toContain('Not fenced: the old region is unreachable (RegionSilent)');
   expect(detail.conditions).toEqual(statusWith(undefined).detail.conditions);
 });

@@ -206,6 +206,14 @@ const historyLines = ({ history }: ScenarioDetail, { now }: RenderOptions): read
         `History: ${counted(history.points, 'recovery point')} over ${since(history.since, now)}, about ${formatBytes(history.bytes)} in the store when last measured`,
       ];
 
+/** Alerts and runbooks rely on these reasons, which do not use the manual's words. */
+const PLAIN: Readonly<Record<string, string>> = {
+  RegionSilent: 'the old region is unreachable (RegionSilent)',
+  RegionClosing: 'fencing is in progress (RegionClosing)',
+  PersonDecides: 'you must choose the active region (PersonDecides)',
+  GateClosed: 'the fence is in the active region (GateClosed)',
+};
+
 function fencingLines({
   scenario,
   direction: { from, to, reversed },
@@ -219,7 +227,7 @@ function fencingLines({
     // Otherwise one of the problems has the message.
     fenced.status === 'True'
       ? `Fenced: ${line(fenced.message)}`
-      : `${fenced.reason === 'ControllersRunTwice' ? 'Partly' : 'Not'} fenced: ${line(fenced.reason)}`,
+      : `${fenced.reason === 'ControllersRunTwice' ? 'Partly' : 'Not'} fenced: ${PLAIN[fenced.reason] ?? line(fenced.reason)}`,
   ];
 }
 

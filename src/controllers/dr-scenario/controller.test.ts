@@ -388,7 +388,7 @@ it('stays protected, with feasibility unknown, when the recovery cluster is unre
   expect(findCondition(status.conditions ?? [], 'Replicated')?.status).toBe('True');
   expect(feasible(status)).toMatchObject({
     status: 'Unknown',
-    reason: 'NotRehearsed',
+    reason: 'NoDryRun',
     message: expect.stringContaining('eu-north: no answer'),
   });
 });
@@ -402,8 +402,8 @@ it('continues the dry run across passes until it is complete', async () => {
   for (const _ of [1, 2, 3]) seen.push([(await review()).kind, feasible(await pass())?.reason]);
 
   expect(seen).toEqual([
-    ['after', 'NotRehearsed'],
-    ['after', 'NotRehearsed'],
+    ['after', 'NoDryRun'],
+    ['after', 'NoDryRun'],
     ['done', 'Feasible'],
   ]);
 });
@@ -415,7 +415,7 @@ it('reconciles without delay while a feasibility check hangs on the recovery clu
 
   // The clock advances only one second per reconcile, so one that waited for the check would never finish.
   for (const _ of [1, 2, 3]) expect((await pass()).phase).toBe('Protected');
-  expect(feasible(await pass())?.reason).toBe('NotRehearsed');
+  expect(feasible(await pass())?.reason).toBe('NoDryRun');
 
   await clock.advance(seconds(10));
   await stuck;

@@ -128,7 +128,7 @@ async function finalizeScenario(
   deps.events.record(
     object,
     isUnsettled || fencedRegions.length > 0 ? 'Warning' : 'Normal',
-    'GatesLeft' satisfies DRScenarioEventReason,
+    'FencesLeft' satisfies DRScenarioEventReason,
     message,
   );
   deps.log.warn({ scenario: keyText(scenario) }, message);

@@ -104,7 +104,7 @@ describe('the DNS records of a scenario', () => {
   it('have unknown readiness when they are published but not yet checked', () => {
     expect(dnsReady({ hostname: 'a.example.com' }, { hostname: 'b.example.com' })).toMatchObject({
       status: 'Unknown',
-      reason: 'RecordsAnnounced',
+      reason: 'RecordsPublished',
       message: expect.stringContaining('a.example.com, b.example.com'),
     });
   });
@@ -122,7 +122,7 @@ describe('the DNS records of a scenario', () => {
     const stuck = 'b.example.com would change from CNAME to A';
     const failed = { hostname: 'a.example.com', problem: 'no address' };
     expect(dnsReady(failed, { hostname: 'b.example.com', stuck })).toMatchObject({
-      reason: 'AnnouncementFailed',
+      reason: 'PublishingFailed',
       message: `a.example.com: no address; ${stuck}`,
     });
   });

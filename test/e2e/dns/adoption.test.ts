@@ -105,5 +105,5 @@ test('an added or edited record is published long before the next capture is due
   }
 
   await lab.objective.kubectl(['-n', SCENARIOS, 'delete', 'service', serviceName(hostname)]);
-  expect((await app.untilReason('DNSReady', 'RecordsAnnounced'))?.status).toBe('Unknown');
+  expect((await app.untilReason('DNSReady', 'RecordsPublished'))?.status).toBe('Unknown');
 });

@@ -100,7 +100,7 @@ test('a DR test that reads the data makes the scenario Proven', async () => {
 
   expect(steps.find(({ kind }) => kind === 'Verify')).toMatchObject({ phase: 'Succeeded', token: 'Served' });
   expect(steps.filter(({ kind }) => kind === 'Check')).toMatchObject([{ phase: 'Succeeded' }]);
-  expect(await app.untilReason('Proven', 'ProofSucceeded')).toMatchObject({
+  expect(await app.untilReason('Proven', 'TestPassed')).toMatchObject({
     message: expect.stringContaining('1 database'),
   });
 });

@@ -204,7 +204,7 @@ describe('a scenario is', () => {
       ({ status: value, message }) => value === 'Unknown' && message.includes('eu-north'),
     );
 
-    expect(conditionIn(status, 'Feasible')?.reason).toBe('NotRehearsed');
-    await scenarios.untilCaptured(name, 'NotRehearsed');
+    expect(conditionIn(status, 'Feasible')?.reason).toBe('NoDryRun');
+    await scenarios.untilCaptured(name, 'NoDryRun');
   });
 });

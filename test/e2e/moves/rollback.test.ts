@@ -163,7 +163,7 @@ test('a scenario that is deleted during a move rolls back first, and reports the
   await expectApps(lab.source, ['bare', 'job', 'web', 'web-other']);
   expect(await appsIn(lab.recovery, NAMESPACE)).toEqual([]);
   await expect
-    .poll(() => scenario.kubectl('get', 'events', '--field-selector=reason=GatesLeft'), POLLING)
+    .poll(() => scenario.kubectl('get', 'events', '--field-selector=reason=FencesLeft'), POLLING)
     .toContain('regions that remain fenced: eu-north;');
 });
 

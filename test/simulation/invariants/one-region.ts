@@ -76,7 +76,7 @@ const wasWarnedOnDeletion = ({ objective }: World, application: Application): bo
     .all('Event')
     .some(
       (event) =>
-        textAt(event, 'reason') === 'GatesLeft' &&
+        textAt(event, 'reason') === 'FencesLeft' &&
         textAt(event, 'type') === 'Warning' &&
         textAt(event, 'involvedObject', 'name') === application,
     );

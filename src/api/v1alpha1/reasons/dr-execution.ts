@@ -16,14 +16,14 @@ export const drExecutionReasons = {
     "The application is retired, or another scenario has it. See the scenario's status.ownership. Nothing was changed.",
   RunsElsewhere:
     'The application is not active in the region that this execution would leave. Nothing was changed.',
-  NotClosable: 'A Switchover or Failback requires permission to fence both regions. Nothing was changed.',
+  CannotFence: 'A Switchover or Failback requires permission to fence both regions. Nothing was changed.',
   CaptureTooSlow:
     'The last capture took longer than `failover.stepTimeout`, which also limits the final copy of a Switchover or Failback if no PVC uses the mover. Nothing was changed.',
   LastMoveUnsettled:
     'The previous region is not fenced yet, or replication has not been reversed. Nothing was changed.',
   PreflightFailed:
     'The Switchover or Failback is unlikely to succeed, because captures are failing. Nothing was changed.',
-  NamesStuck: 'A DNS record could not be switched by this Switchover or Failback. Nothing was changed.',
+  DNSStuck: 'A DNS record could not be switched by this Switchover or Failback. Nothing was changed.',
   NoVerifiedRecoveryPoint:
     'No usable recovery point: it does not exist, its volume data is in another region, or it is unverified and the failover is automatic. Nothing was changed.',
   RecoveryPointDamaged: 'The recovery point does not match its digests. Nothing was changed.',

@@ -55,16 +55,16 @@ export const conditionReasons = {
       'The copy of a bucket has archived objects, and retrieving them takes longer than the RTO.',
   },
   Proven: {
-    ProofSucceeded: 'The last DR test passed.',
+    TestPassed: 'The last DR test passed.',
     ProofFailed: 'The last DR test failed. The message gives the cause.',
-    ProofTooOld: 'No test has succeeded for more than twice the interval of scheduled tests.',
+    TestTooOld: 'No test has succeeded for more than twice the interval of scheduled tests.',
     DataNotVerified: 'The last DR test omitted or renamed a workload with data, or did not read a database.',
     NothingRan: 'The last DR test restored its objects, but nothing shows that a Pod of the application ran.',
     NeverProven:
       'No DR test has passed in the current recovery region. The message says when one is scheduled, or why none is.',
   },
   SourceIntact: {
-    NothingVanished: 'No unconfirmed mass deletion was detected in the source region.',
+    NoMassDeletion: 'No unconfirmed mass deletion was detected in the source region.',
     MuchVanished:
       'A mass deletion was detected in the source region. The last complete recovery point is kept. Automatic failover and standby pruning are blocked until you confirm the deletion; the message gives the command.',
   },
@@ -114,7 +114,7 @@ export const conditionReasons = {
       'A namespace does not exist in the recovery cluster, or has other rules there, and a stand-in namespace with its rules could not be created or gave no certain answer. The message gives the cause.',
     MostObjectsUnchecked:
       'The dry run found no problem but skipped most objects, and no DR test has passed. The message gives the causes.',
-    NotRehearsed:
+    NoDryRun:
       'The dry run in the recovery cluster has not run yet or cannot run. The message gives the cause.',
   },
   StandbyReady: {
@@ -159,10 +159,10 @@ export const conditionReasons = {
       'The authoritative servers do not serve a record as published. The message gives their answer and the likely cause.',
     RecordsUnclear:
       'It is unknown whether a record can be switched: its servers are unreachable, it appears to have another owner, or it is served with a longer TTL than was published.',
-    RecordsAnnounced:
+    RecordsPublished:
       'The records are about to be published to external-dns, or the DNS servers have not been queried for them yet.',
     NoRecords: 'The scenario has no DNS records.',
-    AnnouncementFailed: 'A record could not be published to external-dns. The message gives the cause.',
+    PublishingFailed: 'A record could not be published to external-dns. The message gives the cause.',
     DNSTypesMixed:
       'A record could not be switched by a failover, because its type would change between A, AAAA and CNAME.',
   },
@@ -194,10 +194,10 @@ export const conditionReasons = {
     SameProviderRegion: 'Both clusters are in one region of the provider, so one outage can stop both.',
   },
   Closable: {
-    MayClose: 'Antipode is permitted to fence both regions, so switchover and failback are available.',
+    MayFence: 'Antipode is permitted to fence both regions, so switchover and failback are available.',
     PermissionsUnchecked:
       'A newly chosen region has not been reachable yet, so it is unknown whether it can be fenced.',
-    MayNotClose:
+    MayNotFence:
       'RBAC or spec.access does not permit fencing a region, so the scenario is not Protected. Failover still works.',
   },
   Fenced: {
@@ -261,7 +261,7 @@ const eventReasons = {
   ReceiverNotAllowed:
     "The operator's allowlist does not include this receiver from spec.notify, so nothing is sent to it.",
   OwnershipNotRecorded: 'status.ownership could not be written to the store, where recover --all reads it.',
-  GatesLeft: 'The scenario was deleted. The Event names the region that stays fenced and how to unfence it.',
+  FencesLeft: 'The scenario was deleted. The Event names the region that stays fenced and how to unfence it.',
 } as const;
 
 export const drScenarioReasons: Readonly<Record<string, string>> = Object.fromEntries(

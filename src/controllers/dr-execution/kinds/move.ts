@@ -42,8 +42,8 @@ function planSteps(request: PlanRequest): Planned | Refusal {
   const arrival = arrivalSteps(wanted, spec, { isPlanned, now: world.facts.now, ...ran });
   if (arrival.kind === 'unplannable') return refuse('Unplannable', arrival.message);
   const stuck = unswitchableRecords(spec.dns.records, world.names);
-  if (isPlanned && stuck.length > 0) return refuse('NamesStuck', stuck.join('; '));
-  if (isPlanned && (move.from.tooMany ?? move.to.tooMany)) return refuse('NotClosable', TOO_MANY_MEMBERS);
+  if (isPlanned && stuck.length > 0) return refuse('DNSStuck', stuck.join('; '));
+  if (isPlanned && (move.from.tooMany ?? move.to.tooMany)) return refuse('CannotFence', TOO_MANY_MEMBERS);
   const checks = spec.verification.checks.filter(({ beforeDNS }) => isPlanned && beforeDNS === true);
   const earlier = isPlanned ? undefined : world.facts.scenario?.unfinished;
   const moved =

@@ -77,7 +77,7 @@ test.each([
 test('the result of a DNS check survives a restart until the next check', () => {
   expect(conditionOf(undefined, 'RecordsServed')).toBeUndefined();
   expect(conditionOf(undefined, 'RecordsServed', false)).toBeUndefined();
-  expect(conditionOf(undefined, 'RecordsAnnounced')).toMatchObject({ status: 'Unknown' });
+  expect(conditionOf(undefined, 'RecordsPublished')).toMatchObject({ status: 'Unknown' });
 });
 
 test.each(['NoRecords', 'RecordsServed'])('records without a Service do not stay %s', (before) => {
@@ -111,6 +111,6 @@ test.each([
 
 test('a publication failure is reported until the record is published, whatever the servers return', () => {
   const seen = [name('a.test', 'ready')];
-  expect(conditionOf(seen, 'AnnouncementFailed', false)).toBeUndefined();
-  expect(conditionOf(seen, 'AnnouncementFailed')).toMatchObject({ reason: 'RecordsServed' });
+  expect(conditionOf(seen, 'PublishingFailed', false)).toBeUndefined();
+  expect(conditionOf(seen, 'PublishingFailed')).toMatchObject({ reason: 'RecordsServed' });
 });

@@ -128,7 +128,7 @@ describe('after a failover that switched DNS and ended Failed', () => {
 
     expect(decision.capture).toMatchObject({ kind: 'held', reason: 'FailedOver' });
     expect(phase).toBe('FailedOver');
-    expect(dns).toMatchObject({ status: 'Unknown', reason: 'RecordsAnnounced' });
+    expect(dns).toMatchObject({ status: 'Unknown', reason: 'RecordsPublished' });
   });
 
   it('DNSReady is not updated while another failover is running', () => {

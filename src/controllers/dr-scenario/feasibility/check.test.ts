@@ -339,7 +339,7 @@ describe('the feasibility status', () => {
 
     expect(view?.verdict).toMatchObject({
       status: 'Unknown',
-      reason: 'NotRehearsed',
+      reason: 'NoDryRun',
     });
   });
 
@@ -395,7 +395,7 @@ describe('the feasibility status', () => {
 
     expect(viewOf(inputs, undefined, [seconds(40)])?.verdict.reason).toBe('RPOTooShort');
     expect(viewOf(inputs, undefined, [])?.verdict.reason).toBe('RPOTooShort');
-    expect(viewOf(inputs, undefined, [seconds(1)])?.verdict.reason).toBe('NotRehearsed');
+    expect(viewOf(inputs, undefined, [seconds(1)])?.verdict.reason).toBe('NoDryRun');
   });
 
   it('lists at most 64 findings', async () => {

@@ -112,12 +112,12 @@ it.each([false, true])(
 
 it.each([
   [false, 'Feasible'],
-  [true, 'NotRehearsed'],
+  [true, 'NoDryRun'],
 ])('uses an earlier comparison if the outage failed the last one (none: %s)', async (isDown, reason) => {
   const { recovery, pass } = setup();
   recovery.put(...OPERATOR);
   await pass('Healthy', { isDown });
 
-  expect(await pass('Healthy', { isDown: true })).toEqual(['NotRehearsed', 0]);
+  expect(await pass('Healthy', { isDown: true })).toEqual(['NoDryRun', 0]);
   expect(await pass('Failed')).toEqual([reason, 0]);
 });

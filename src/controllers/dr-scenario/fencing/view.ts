@@ -160,10 +160,10 @@ function closableCondition(
   }
   if (result === undefined) return [];
   if (result.denials.length > 0)
-    return [{ type: 'Closable', status: 'False', reason: 'MayNotClose', message: result.denials.join('; ') }];
+    return [{ type: 'Closable', status: 'False', reason: 'MayNotFence', message: result.denials.join('; ') }];
   const message = 'Antipode can fence both regions, so switchover and failback are available';
   return gates.length > 0 && gates.every(({ region, closable }) => closable ?? !own.includes(region))
-    ? [{ type: 'Closable', status: 'True', reason: 'MayClose', message }]
+    ? [{ type: 'Closable', status: 'True', reason: 'MayFence', message }]
     : [];
 }
 

@@ -89,7 +89,7 @@ export function sourceIntactCondition(
   const known = findCondition(parsed.status.conditions ?? [], 'SourceIntact');
   if (known === undefined) return undefined;
   const message = 'the source has the objects of the recent recovery points, or their deletion was confirmed';
-  return { type: 'SourceIntact', status: 'True', reason: 'NothingVanished', message };
+  return { type: 'SourceIntact', status: 'True', reason: 'NoMassDeletion', message };
 }
 
 function adviceFor(

@@ -41,7 +41,7 @@ const worlds = fc
     lastCaptureMillis: mostly(1000, 3_600_000),
     conditions: mostly<ConditionShorthand[]>(
       [],
-      [['Closable', 'MayNotClose']],
+      [['Closable', 'MayNotFence']],
       [['Replicated', 'CaptureFailed']],
     ),
     earlier: fc.constantFrom(undefined, undefined, 'Succeeded', 'Failed'),
@@ -86,7 +86,7 @@ const worlds = fc
         ? [{ claim: 'PersistentVolumeClaim/shop/db', strategy: 'Exclude', reason: 'no method' }]
         : [],
     };
-    const conditions: ConditionShorthand[] = [['Closable', 'MayClose', 'True'], ...world.conditions];
+    const conditions: ConditionShorthand[] = [['Closable', 'MayFence', 'True'], ...world.conditions];
     return {
       scenario: { ...aScenario(status, conditions), uid: 'u', spec },
       executions: [...history, anExecution(world.last.kind, { phase: world.last.phase })],

@@ -171,7 +171,7 @@ function clustersAreKnown({ asked, spec, placed, source, recovery }: AdmissionCa
 function sourceCanBeCaptured({ scenario, spec, source }: AdmissionCase): Result {
   if (scenario.activeRegion !== spec.source.region || source.verdict !== 'Failed') return undefined;
   const message = `${spec.source.region} is Failed, so a final capture is not possible: start a Failover instead`;
-  return { rule: 'NotClosable', message };
+  return { rule: 'CannotFence', message };
 }
 
 function activeRegionIsReplicated({ scenario, spec, asked }: AdmissionCase): Result {

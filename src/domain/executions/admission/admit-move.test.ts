@@ -24,7 +24,7 @@ const inRecovery: ScenarioFacts = {
   isReversed: true,
   points,
 };
-const READ_ONLY = { rule: 'NotClosable', message: 'read only' } as const;
+const READ_ONLY = { rule: 'CannotFence', message: 'read only' } as const;
 const region = (verdict: Verdict) => ({ verdict, since: now, message: 'as told' });
 
 test.for<[string, string, object, ScenarioFacts, Verdict?]>([
@@ -95,7 +95,7 @@ test.for<[string, string, object, ScenarioFacts, Verdict?]>([
   ],
   [
     'a Switchover from a read-only region',
-    'NotClosable',
+    'CannotFence',
     { kind: 'Switchover' },
     { ...inPrimary, moveObstacle: READ_ONLY },
   ],
@@ -105,7 +105,7 @@ test.for<[string, string, object, ScenarioFacts, Verdict?]>([
     { kind: 'Switchover' },
     { ...inPrimary, vanished: 'all' },
   ],
-  ['a Switchover from a failed region', 'NotClosable', { kind: 'Switchover' }, inPrimary, 'Failed'],
+  ['a Switchover from a failed region', 'CannotFence', { kind: 'Switchover' }, inPrimary, 'Failed'],
   [
     'a Switchover that would lose the data of a PVC',
     'VolumeDataMissing',

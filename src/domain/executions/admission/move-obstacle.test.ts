@@ -8,7 +8,7 @@ import { moveObstacleOf, predictDowntime } from './move-obstacle.ts';
 const conditions = withConditions(
   [],
   [
-    { type: 'Closable', status: 'True', reason: 'MayClose', message: '' },
+    { type: 'Closable', status: 'True', reason: 'MayFence', message: '' },
     { type: 'Replicated', status: 'False', reason: 'DatabaseLocked', message: '' },
   ],
   1,
@@ -23,7 +23,7 @@ test('a planned move waits for the retry of one failed capture, and is refused a
 });
 
 test('a planned move waits for the retry of a failed DNS announcement', () => {
-  const updates = [{ type: 'DNSReady', status: 'False', reason: 'AnnouncementFailed', message: '' }] as const;
+  const updates = [{ type: 'DNSReady', status: 'False', reason: 'PublishingFailed', message: '' }] as const;
 
   expect(
     moveObstacleOf(
@@ -37,7 +37,7 @@ test('a planned move waits for the retry of a failed DNS announcement', () => {
       },
       false,
     ),
-  ).toMatchObject({ rule: 'NamesStuck', isTemporary: true });
+  ).toMatchObject({ rule: 'DNSStuck', isTemporary: true });
 });
 
 test('captures that failed during an outage do not hold back a planned move', () => {

@@ -39,11 +39,11 @@ function fencingObstacle(status: DRScenarioStatus): Violation | undefined {
   const fenced = fencingStateOf(status);
   if (closable === undefined || closable.status === 'Unknown') {
     const message = 'the operator has not yet checked whether both regions can be fenced';
-    return obstacle('NotClosable', message, true);
+    return obstacle('CannotFence', message, true);
   }
   if (closable.status !== 'True') {
     const summary = 'a region cannot be fenced: see the Closable condition';
-    return { rule: 'NotClosable', message: `both regions must allow fencing: ${closable.message}`, summary };
+    return { rule: 'CannotFence', message: `both regions must allow fencing: ${closable.message}`, summary };
   }
   // The move itself clears what a failed first failover has left in the target.
   const isAfterFailedFailover =
@@ -76,7 +76,7 @@ function preflightObstacle(status: DRScenarioStatus): Violation | undefined {
   const message = `DNS may not be switched: ${dns.message}. ${SKIP_PREFLIGHT_HINT}`;
   // external-dns needs a moment to publish a record, and the next check another. A failed request is retried.
   const isPending = dns.kind === 'Unchecked' || dns.kind === 'NotServed' || dns.kind === 'NotPublished';
-  return obstacle('NamesStuck', message, isPending);
+  return obstacle('DNSStuck', message, isPending);
 }
 
 // Predicts how long a planned move stops the application, and whether its final capture can finish at all.

@@ -76,11 +76,11 @@ describe('the DR test result of a scenario', () => {
 
   it.each([
     ['after a failure', [aTest('good', 1, 'Succeeded'), aTest('bad', 2, 'Failed')], 'ProofFailed'],
-    ['after a success', [aTest('bad', 1, 'Failed'), aTest('good', 2, 'Succeeded')], 'ProofSucceeded'],
+    ['after a success', [aTest('bad', 1, 'Failed'), aTest('good', 2, 'Succeeded')], 'TestPassed'],
     [
       'after a test that a failover aborted',
       [aTest('good', 1, 'Succeeded'), aTest('ended', 2, 'Failed', 'FailoverBegan')],
-      'ProofSucceeded',
+      'TestPassed',
     ],
   ])('reports the latest result %s', (_, executions, reason) => {
     const proven = newestDrTestResult(executions, 'uid-1', undefined);
@@ -93,7 +93,7 @@ describe('the DR test result of a scenario', () => {
     const executions = [aTest('good', 1, 'Succeeded')];
     const proven = newestDrTestResult(executions, 'uid-1', undefined);
     const reasonAt = (hours: number) => drTestCondition(executions, 'uid-1', proven, hour, at(hours))?.reason;
-    expect([reasonAt(2), reasonAt(4)]).toEqual(['ProofSucceeded', 'ProofTooOld']);
+    expect([reasonAt(2), reasonAt(4)]).toEqual(['TestPassed', 'TestTooOld']);
   });
 });
 

@@ -115,8 +115,8 @@ export function drTestCondition(
   const age = elapsed(fromRfc3339(proven.at) ?? now, now);
   const what = `${proven.recoveryPoint} passed a DR test in DRExecution ${proven.execution}`;
   return every !== undefined && age > 2 * every
-    ? provenIs('False', 'ProofTooOld', `${what}, more than twice ${formatDuration(every)} ago`)
-    : provenIs('True', 'ProofSucceeded', proven.covers === undefined ? what : `${what}: ${proven.covers}`);
+    ? provenIs('False', 'TestTooOld', `${what}, more than twice ${formatDuration(every)} ago`)
+    : provenIs('True', 'TestPassed', proven.covers === undefined ? what : `${what}: ${proven.covers}`);
 }
 
 /**

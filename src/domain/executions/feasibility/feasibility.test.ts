@@ -121,7 +121,7 @@ describe('feasibility', () => {
 
     expect(decideFeasibility(facts({ recovery }))).toMatchObject({
       status: 'Unknown',
-      reason: 'NotRehearsed',
+      reason: 'NoDryRun',
       message: 'eu-north cannot be reached',
     });
     const tooShort = decideFeasibility(facts({ recovery, rpo: seconds(5) }));

@@ -110,7 +110,7 @@ export function decideFeasibility(facts: FeasibilityFacts): Feasibility {
   if (first !== undefined)
     return { status: 'False', reason: first.reason, message: describeFindings(findings, recovery), findings };
   if (recovery.kind === 'not-rehearsed')
-    return { status: 'Unknown', reason: 'NotRehearsed', message: recovery.message, findings };
+    return { status: 'Unknown', reason: 'NoDryRun', message: recovery.message, findings };
   const parts = [
     ...dryRunParts(recovery),
     ...(facts.forecast === undefined ? [] : [`predicted RTO ${predicted(facts.forecast)}`]),

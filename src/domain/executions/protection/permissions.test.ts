@@ -41,7 +41,7 @@ test.for<[string, readonly string[], DRScenarioStatus]>([
 });
 
 test('access rules that forbid fencing are a missing permission', () => {
-  const closable = { type: 'Closable', status: 'False', reason: 'MayNotClose', message: 'no rule' } as const;
+  const closable = { type: 'Closable', status: 'False', reason: 'MayNotFence', message: 'no rule' } as const;
   const gates = [{ region: 'eu-west', closable: false, lacks: [] }];
   const conditions = [{ ...closable, lastTransitionTime: '2026-01-01T00:00:00Z' }];
 

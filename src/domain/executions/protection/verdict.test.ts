@@ -256,7 +256,7 @@ it('shows no counts of a coverage that is no longer updated', () => {
 
 it('refuses a planned move whose stopped Pods could not start again', () => {
   const { status } = aScenario(withPoint({ unmetNeeds: 'web needs token' }), [
-    ['Closable', 'MayClose', 'True'],
+    ['Closable', 'MayFence', 'True'],
   ]);
 
   expect(moveObstacleOf(status, false)?.rule).toBe('PreflightFailed');

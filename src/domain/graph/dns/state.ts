@@ -14,11 +14,11 @@ const CONDITIONS: Readonly<
 > = {
   NoRecords: { status: 'True', reason: 'NoRecords' },
   Served: { status: 'True', reason: 'RecordsServed' },
-  Unchecked: { status: 'Unknown', reason: 'RecordsAnnounced' },
+  Unchecked: { status: 'Unknown', reason: 'RecordsPublished' },
   Unclear: { status: 'Unknown', reason: 'RecordsUnclear' },
   NotServed: { status: 'False', reason: 'RecordsNotServed' },
   NotOwned: { status: 'False', reason: 'RecordsNotOwned' },
-  NotPublished: { status: 'False', reason: 'AnnouncementFailed' },
+  NotPublished: { status: 'False', reason: 'PublishingFailed' },
   NotSwitchable: { status: 'False', reason: 'DNSTypesMixed' },
   Diverted: { status: 'False', reason: 'NamesElsewhere' },
 };

@@ -29,7 +29,7 @@ it('is blocked by a running move, but not by a running DR test', () => {
 });
 
 it('warns if the other region cannot be fenced', () => {
-  const scenario = aScenario(moved, [['Closable', 'MayNotClose']]);
+  const scenario = aScenario(moved, [['Closable', 'MayNotFence']]);
 
   const [fencing] = activationConsequences(scenario, previewActivation(scenario, []), 'west');
 

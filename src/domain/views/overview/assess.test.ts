@@ -369,7 +369,7 @@ const rows: readonly Row[] = [
   },
   {
     when: 'DR tests succeed less often than scheduled',
-    conditions: [['Proven', 'ProofTooOld']],
+    conditions: [['Proven', 'TestTooOld']],
     is: 'Look: Test overdue',
   },
 ];

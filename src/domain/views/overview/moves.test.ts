@@ -16,7 +16,7 @@ import { problemsOf } from './assess.ts';
 import { lineOf } from './overview.ts';
 import { previewMove } from './previews.ts';
 
-const closable: ConditionShorthand = ['Closable', 'MayClose', 'True'];
+const closable: ConditionShorthand = ['Closable', 'MayFence', 'True'];
 const turned = reversedStatus('west', 'north');
 const moved = { ...turned, placement: { ...turned.placement, reversed: undefined } };
 const factsOf = (scenario: ScenarioObject, lost?: string, ...executions: readonly ExecutionObject[]) =>
@@ -86,7 +86,7 @@ it('a planned move that has not started does not hide that the region is down', 
 });
 
 it.each([
-  ['cannot be fenced', factsOf(aScenario({}, [['Closable', 'MayNotClose']]))],
+  ['cannot be fenced', factsOf(aScenario({}, [['Closable', 'MayNotFence']]))],
   ['west is Failed', factsOf(aScenario({}, [closable]), 'west')],
   ['is not complete', factsOf(aScenario(moved, [closable, ['Fenced', 'RegionSilent']]))],
   ['failover.reprotect', factsOf(withoutReprotection(aScenario(moved, [closable])))],

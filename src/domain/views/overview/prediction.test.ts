@@ -29,7 +29,7 @@ function outcomeOf(
 ) {
   const scenario = aScenario(
     { recoveryPoint: newest, recoveryPoints: [newest, older], proven: passed, ...status },
-    [['Proven', 'ProofSucceeded', 'True'], ...conditions],
+    [['Proven', 'TestPassed', 'True'], ...conditions],
   );
   const facts = gatherScenarioFacts(scenario, {
     now: NOW,
@@ -47,7 +47,7 @@ it.each<[string, string, DRScenarioStatus, ConditionShorthand[]]>([
   ['Expected', 'a test by an earlier release', { proven: { ...proven, recoveryPoint: 'p2' } }, []],
   ['Expected', 'a test two years ago', { proven: { ...passed, at: ago(730 * 86_400) } }, []],
   ['Uncertain', 'a failed test', {}, [['Proven', 'ProofFailed']]],
-  ['Uncertain', 'no dry run', {}, [['Feasible', 'NotRehearsed', 'Unknown']]],
+  ['Uncertain', 'no dry run', {}, [['Feasible', 'NoDryRun', 'Unknown']]],
   ['Uncertain', 'a short RPO that hides the missing dry run', {}, [['Feasible', 'RPOTooShort']]],
   ['WillNotReturn', 'a finding, despite a test', refused, []],
 ])('predicts %s after %s', (outcome, _, status, conditions) => {

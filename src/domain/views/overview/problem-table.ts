@@ -231,9 +231,9 @@ export const PROBLEMS: Readonly<Record<string, Row>> = {
   NotTested: { rule: rules.notTested, about: 'Proven', severity: 'Info' },
   MoveRolledBack: { rule: moveRolledBack },
   NoWarmStandby: { when: ['StandbyReady', 'NoStandby'], isIntended: true },
-  RecordsAnnounced: { when: ['DNSReady', 'RecordsAnnounced'], isIntended: true },
+  RecordsPublished: { when: ['DNSReady', 'RecordsPublished'], isIntended: true },
   // With a long RPO, no condition shows an outage until the next capture is due.
-  SourceSilent: {
+  NothingCaptured: {
     rule: ({ active, scenario }) =>
       isOut(active) ? { why: `nothing is captured from ${activeRegionOf(scenario)}` } : undefined,
     about: 'Replicated',

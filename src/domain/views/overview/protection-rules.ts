@@ -206,11 +206,11 @@ export const notTested: Rule = (facts) => {
   const at = fromRfc3339(proven?.at);
   if (at === undefined) return { ...never, why: 'no DR test has succeeded yet' };
   const age = elapsed(at, facts.now);
-  if (age <= MAX_DR_TEST_AGE && !hasReason(condition, 'ProofTooOld')) return undefined;
+  if (age <= MAX_DR_TEST_AGE && !hasReason(condition, 'TestTooOld')) return undefined;
   return {
     urgency: 'Look',
     state: 'Test overdue',
-    ...(hasReason(condition, 'ProofTooOld') && { severity: 'Warning' }),
+    ...(hasReason(condition, 'TestTooOld') && { severity: 'Warning' }),
     why: `the last successful DR test was ${formatAge(age)} ago`,
     ...next,
   };

@@ -47,7 +47,7 @@ it('counts neither a scenario without a point, nor its dependent, nor a suspende
 
 it('names the selected scenarios for which the old region will not be fenced', () => {
   const conditions = [
-    { type: 'Closable', status: 'True', reason: 'MayClose', message: '', lastTransitionTime: ago(60) },
+    { type: 'Closable', status: 'True', reason: 'MayFence', message: '', lastTransitionTime: ago(60) },
   ] as const;
   const scenarios = [app('shop', [], {}, { conditions: [...conditions] }), app('wiki')];
   const consequence = (only: string[]) =>

@@ -43,10 +43,10 @@ test.each(['Normal', 'Warning'] as const)(
     const shop = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'shop' } };
 
     for (let index = 0; index < 30; index++) events.record(shop, type, 'Noisy', String(index));
-    events.record(shop, 'Warning', 'GatesLeft', '');
+    events.record(shop, 'Warning', 'FencesLeft', '');
 
     expect(onFailed).toHaveBeenCalledTimes(5);
-    await expect.poll(() => reasons.at(-1)).toBe('GatesLeft');
+    await expect.poll(() => reasons.at(-1)).toBe('FencesLeft');
     stop.abort();
   },
 );
