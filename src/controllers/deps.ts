@@ -12,7 +12,7 @@ import type { Cluster, ScenarioClusters } from '../system/kube/cluster.ts';
 import type { EventRecorder } from '../system/kube/controller/events.ts';
 import type { SharedRead } from '../system/kube/shared-read.ts';
 import type { Log } from '../system/runtime/log.ts';
-import type { KeyringReader } from '../system/store/store.ts';
+import type { KeyringReader, Store } from '../system/store/store.ts';
 import type { ScenarioAccess } from './scenario-access.ts';
 
 /** The cached resources of the objective cluster, of all namespaces and shards. */
@@ -36,6 +36,8 @@ interface Provided extends Omit<ScenarioAccess, 'clusters'> {
   readonly watched: Watched;
   readonly accessPolicy: AccessPolicy;
   readonly keyring: KeyringReader;
+  /** The installation's bucket, only for the folders of the fence agents. Undefined if it has none. */
+  readonly agentStore: Store | undefined;
   /** All scenarios are fenced at once when a region returns, so they share one read of its controllers. */
   readonly platforms: SharedRead<Platform>;
   readonly announcer: DnsPublisher;

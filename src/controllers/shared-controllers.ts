@@ -28,7 +28,7 @@ import { identityOnly, listEverywhere, readPlatform } from './dr-scenario/feasib
 
 interface Sparing {
   readonly place: FenceTarget;
-  readonly spec: DRScenarioSpec;
+  readonly spec: { readonly dependencies: Pick<DRScenarioSpec['dependencies'], 'infer'> };
   readonly deps: Deps<'clock' | 'platforms'>;
 }
 

@@ -17,7 +17,7 @@ import { scratchFile } from '../system/memory/scratch-file.ts';
 import { createMemory, limitsFor } from '../system/memory/size-limits.ts';
 import { describeError } from '../system/runtime/log.ts';
 import { runMigration } from './empty-dir/migrate.ts';
-import { runOperator } from './operator.ts';
+import { runAgent, runOperator } from './operator.ts';
 import { type Options, parseOptions } from './options.ts';
 
 /**
@@ -49,6 +49,7 @@ async function main(): Promise<number> {
   const outside = systemOutside(systemClock, Math.random, process.env);
   const ambient = { outside, clock: systemClock, random: Math.random, log, memory, proxyFor };
   if (options.migrateFrom !== undefined) return runMigration(options, connection, ambient, stop.signal);
+  if (options.isFenceAgent) return runAgent(connection, ambient, stop.signal);
   const code = await runOperator(options, connection, ambient, stop.signal).then(
     () => (stop.signal.aborted ? 0 : 1),
     (error: unknown) => {

@@ -1,12 +1,15 @@
 /** Wires up the operator: leader election, the HTTP endpoint, work queues and their workers. */
+
 import { setMaxListeners } from 'node:events';
 import type { DeclareJob, WorkerPool } from '../controllers/background-jobs.ts';
 import { crdMismatch, readCrds } from '../controllers/crd-versions.ts';
 import { HOOKS_DEADLINE } from '../controllers/dr-execution/running/hook-runs.ts';
+import { runFenceAgent } from '../controllers/fence-agent/agent.ts';
 import { objectiveRegionReader } from '../controllers/objective-region.ts';
 import { regionHealthReconciler } from '../controllers/region-health/controller.ts';
 import { createObserverLinks } from '../controllers/region-health/observer-links.ts';
 import { createShard, type ShardDeps } from '../controllers/shard.ts';
+import { platformReads } from '../controllers/shared-controllers.ts';
 import type { ProxyFor } from '../domain/base/proxy.ts';
 import { minutes, seconds } from '../domain/base/time.ts';
 import { leaseNameOf } from '../domain/records/scenario/shards.ts';
@@ -23,6 +26,7 @@ import { type Leadership, runAsLeader } from '../system/kube/controller/leader-e
 import { leaseLock } from '../system/kube/controller/lease-lock.ts';
 import type { Reconcile } from '../system/kube/controller/reconciler.ts';
 import { createWorkQueue, RETRY_BACKOFF, type WorkQueue } from '../system/kube/controller/work-queue.ts';
+import { unobservedClient } from '../system/kube/observers.ts';
 import { startRegionClusters } from '../system/kube/regions/region-clusters.ts';
 import type { LoginSources } from '../system/kube/regions/region-logins.ts';
 import { LEASES } from '../system/kube/resource-types.ts';
@@ -110,6 +114,36 @@ export async function runOperator(
   }
 }
 
+/** Runs a region's fence agent until `signal` aborts. It needs no Lease, because all its writes can be repeated. */
+export async function runAgent(
+  connection: Connection,
+  ambient: Ambient,
+  signal: AbortSignal,
+): Promise<number> {
+  const {
+    clock,
+    random,
+    log,
+    outside: { openPool, openStore },
+  } = ambient;
+  const cluster = createCluster(connection, {
+    name: 'this region',
+    clock,
+    random,
+    log,
+    observer: unobservedClient,
+    openPool,
+  });
+  try {
+    return await runFenceAgent({ ...ambient, cluster, openStore, platforms: platformReads(clock) }, signal);
+  } catch (error) {
+    if (!signal.aborted) throw error;
+    return 0;
+  } finally {
+    await cluster.close();
+  }
+}
+
 interface Running extends Ambient, Pick<ShardDeps, 'election' | 'guard' | 'quit'> {
   readonly objective: Cluster;
   readonly metrics: Metrics;
@@ -148,6 +182,7 @@ async function runControllers(options: Options, uncached: Running, onSynced: () 
     points: queue('points'),
     drills: queue('drills'),
     leftovers: queue('leftovers'),
+    agents: queue('agents'),
     executions: queue('executions'),
     hooks: queue('hooks'),
     evidence: queue('evidence'),
@@ -196,7 +231,7 @@ async function runControllers(options: Options, uncached: Running, onSynced: () 
   const addLoop = (name: keyof typeof queues, workers: number, deadline = RUN_DEADLINE): void => {
     loops.push({ name, workers, deadline, queue: queues[name], reconcile: reconcilers[name] });
   };
-  addLoop('regions', 16);
+  for (const name of ['regions', 'agents'] as const) addLoop(name, 16);
   addLoop('hooks', 8, HOOKS_DEADLINE);
   addLoop('deliveries', 4);
   for (const name of ['scenarios', 'executions'] as const) addLoop(name, 8);

@@ -34,6 +34,7 @@ export interface Options {
   readonly logLevel: string;
   /** Only monitors regions, as a voter in the quorum of another installation. */
   readonly isObserver: boolean;
+  readonly isFenceAgent: boolean;
   readonly access: AccessPolicy;
   /** An image with Node.js, for the Pods that check whether a DR test is isolated. */
   readonly probeImage: string;
@@ -66,6 +67,7 @@ export const USAGE = `antipode: disaster recovery operator for Kubernetes
   --region-identities JSON  the chart value regionIdentities: the operator's identity for each region without a Secret
   --region-token-dir DIR    projected tokens, named after their regions (default /var/run/secrets/antipode.dev/regions)
   --observer                only monitor regions, as a voter for an operator in another cluster
+  --fence-agent             only fence this cluster when an operator orders it through the bucket
   --allow-recovery-region   accept scenarios whose recovery region is the region in which the operator runs
   --allow-source-region     likewise for the source region, as with a single cluster; implies the previous option
   --administrators LIST     comma-separated namespaces, with * for any characters, whose scenarios may use regions
@@ -155,6 +157,7 @@ function optionsOf(read: Flags): Options | string {
     migrateFrom: read['migrate-from'],
     logLevel: read['log-level'],
     isObserver: read.observer,
+    isFenceAgent: read['fence-agent'],
     probeImage: read['probe-image'],
     probePullSecret: read['probe-pull-secret'],
     downloadService: read['download-service'],
@@ -181,6 +184,7 @@ function readFlags(args: readonly string[]) {
         'region-identities': { type: 'string', default: '{}' },
         'region-token-dir': { type: 'string', default: '/var/run/secrets/antipode.dev/regions' },
         observer: { type: 'boolean', default: false },
+        'fence-agent': { type: 'boolean', default: false },
         'allow-recovery-region': { type: 'boolean', default: false },
         'allow-source-region': { type: 'boolean', default: false },
         administrators: { type: 'string', default: DEFAULT_ADMINISTRATORS.join(',') },

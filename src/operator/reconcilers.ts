@@ -16,11 +16,13 @@ import { createScenarioJobs } from '../controllers/dr-scenario/jobs.ts';
 import { createPacing } from '../controllers/dr-scenario/requeue.ts';
 import { drTestCleanupReconciler } from '../controllers/dr-test-cleanup.ts';
 import { createFailoverQueue } from '../controllers/failover-queue/queue.ts';
+import { agentSupervisor } from '../controllers/fence-agent/supervisor.ts';
 import { leftoversReconciler } from '../controllers/leftovers.ts';
 import { notificationReconcilers } from '../controllers/notifications/notifications.ts';
 import { objectiveRegionReader } from '../controllers/objective-region.ts';
 import { ensureRecoveryKey, installedKeyring } from '../controllers/recovery-key.ts';
 import { recoveryPointReconciler } from '../controllers/recovery-point/controller.ts';
+import type { Update } from '../controllers/region-health/access-conditions.ts';
 import { regionHealthReconciler } from '../controllers/region-health/controller.ts';
 import type { ObserverLinks } from '../controllers/region-health/observer-links.ts';
 import { createRegionOrder } from '../controllers/region-order.ts';
@@ -127,7 +129,10 @@ export function createReconcilers(
     { cluster: objective, clock, log, identity: options.identity, onFailed: () => metrics.eventFailed() },
     leadership.signal,
   );
+  const { bucket } = options.stores;
+  const agents = new Map<string, Update>();
   const common = {
+    agentStore: bucket && stores.at(bucket),
     objective,
     cachedObjective: deps.cachedObjective,
     objectiveUid,
@@ -206,6 +211,7 @@ export function createReconcilers(
         observerName: objective.name,
         operator: { namespace, shard: options.sharding.own },
         observerLinks: deps.observerLinks,
+        agents,
       }),
     ),
     scenarios: drScenarioReconciler({
@@ -222,6 +228,10 @@ export function createReconcilers(
     points: unless(foreign?.point, recoveryPointReconciler(common)),
     drills: unless(foreign?.region, drTestCleanupReconciler({ ...common, clusters })),
     leftovers: unless(foreign?.region, leftoversReconciler({ ...common, clusters })),
+    agents: unless(
+      foreign?.region,
+      agentSupervisor({ ...common, clusters, place: bucket, secrets, random, conditions: agents }),
+    ),
     executions: drExecutionReconciler({
       isForeign: foreign?.execution,
       mayMissMoves: true,

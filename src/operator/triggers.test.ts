@@ -30,6 +30,7 @@ function watching() {
     regions: unheard,
     points: unheard,
     drills: unheard,
+    agents: unheard,
     leftovers: unheard,
     news: unheard,
   };

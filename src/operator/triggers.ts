@@ -38,6 +38,8 @@ export interface Queues {
   readonly drills: WorkQueue;
   /** Removes what interrupted copies left. Its keys are region names. */
   readonly leftovers: WorkQueue;
+  /** Supervises the fence agents. Its keys are region names. */
+  readonly agents: WorkQueue;
   readonly news: WorkQueue;
 }
 
@@ -61,7 +63,7 @@ export function startTriggers(
   queues: Readonly<Record<keyof Queues, Pick<WorkQueue, 'add'>>>,
   signal: AbortSignal,
 ): Triggers {
-  const { regions, scenarios, points, executions, drills, leftovers, news } = queues;
+  const { regions, scenarios, points, executions, drills, leftovers, agents, news } = queues;
   const notifyReaction: Reaction = { of: noticeIds, act: () => news.add('all') };
   const everyScenario = (): void => addAll(byPriority(scenarioInformer.list()), scenarios);
   const scenarioChanged = (key: Key): void => {
@@ -85,6 +87,7 @@ export function startTriggers(
     regions.add(keyText(key));
     drills.add(keyText(key));
     leftovers.add(keyText(key));
+    agents.add(keyText(key));
     everyScenario();
   };
   const scenarioInformer = watch(objective, drScenarioKind, signal, [

@@ -89,6 +89,7 @@ const NAMES: Readonly<Record<StepStatus['kind'], (subject: string) => string>> =
   Close: () => 'Fence the source region',
   Capture: () => 'Take the final capture',
   Clear: () => 'Remove leftover objects',
+  SelfFence: () => 'Fence the source region through the bucket',
   Open: () => 'Unfence the target region',
   Withdraw: () => 'Roll back: fence the target region',
   Reopen: () => 'Roll back: unfence the source region',

@@ -1,4 +1,5 @@
 /** The failover dialog. It shows the consequences, and requires the scenario's name and a reason. */
+
 import { useState } from 'preact/hooks';
 import type { PointStatus } from '../../../src/api/v1alpha1/dr-scenario-points.ts';
 import { findCondition } from '../../../src/domain/base/conditions.ts';
@@ -19,6 +20,7 @@ import { lossEnds, lossWith } from '../../../src/domain/views/overview/figures.t
 import { isDown } from '../../../src/domain/views/overview/outage.ts';
 import { describePrediction, predict } from '../../../src/domain/views/overview/prediction.ts';
 import {
+  describeSelfFencing,
   expectedRefusal,
   type FailoverPreview,
   failoverNotes,
@@ -212,10 +214,17 @@ function Loss({ preview: { noPoint = '', loss }, facts }: PartProps) {
 }
 
 /** Writes that the source accepts alongside the recovery region are lost, or must be merged manually. */
-function Source({ preview: { from, to, source, closes }, facts: { active } }: PartProps) {
+function Source({ preview: { from, to, source, closes, selfFences }, facts: { active } }: PartProps) {
   const overlap = `alongside ${to} until Antipode has fenced it${closes === true ? '' : ', for which it lacks the permission'} (split-brain risk)`;
   // In this case the dialog disables its button and explains why.
   if (source === 'Left') return null;
+  if (selfFences === true)
+    return (
+      <p>
+        If {from} answers, it is fenced first, and a failover to the latest point copies its last writes.
+        Otherwise {describeSelfFencing(true)}.
+      </p>
+    );
   if (source === 'Lost')
     return (
       <p>

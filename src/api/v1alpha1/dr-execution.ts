@@ -253,11 +253,12 @@ const stepKind = z.enum([
   'Scenario',
   'Verify',
   'VerifyData',
+  'SelfFence',
 ]);
 
 const step = z.object({
   id: nonEmptyText(600).describe(
-    'Step ID, derived from the plan: `prepare`, `close`, `capture`, `clear`, `open`, `restore/<unit>`, `verify`, `verify-data`, `dns/<hostname>`, `check/<name>`, `cleanup`, `report`, and for a rollback `withdraw` and `reopen`. A replicator has `prepare-demotion/<name>`, `demote/<name>`, `start-promotion/<name>`, `promote/<name>`, `revert/<name>` and `clone/<name>`. A restore of PVC data has `fill/<PVC>`, `stop`, `swap` and `start`, or `put-back/<PVC>`. A Restore ends with `recapture`. A group has `scenario/<namespace>/<name>`, and in a planned move a check for each set of connected scenarios.',
+    'Step ID, derived from the plan: `prepare`, `close`, `capture`, `clear`, `self-fence`, `open`, `restore/<unit>`, `verify`, `verify-data`, `dns/<hostname>`, `check/<name>`, `cleanup`, `report`, and for a rollback `withdraw` and `reopen`. A replicator has `prepare-demotion/<name>`, `demote/<name>`, `start-promotion/<name>`, `promote/<name>`, `revert/<name>` and `clone/<name>`. A restore of PVC data has `fill/<PVC>`, `stop`, `swap` and `start`, or `put-back/<PVC>`. A Restore ends with `recapture`. A group has `scenario/<namespace>/<name>`, and in a planned move a check for each set of connected scenarios.',
   ),
   kind: stepKind.describe('Step type. Close and Open fence and unfence a region.'),
   phase: stepPhase.describe('Step phase.'),

@@ -158,6 +158,11 @@ export const move = z.object({
   closable: flag.describe(
     'Antipode had the permission to fence the region that the application leaves. Otherwise the fence waits for it.',
   ),
+  agent: textUpTo(64)
+    .optional()
+    .describe(
+      'Internal: the UID of the cluster whose fence agent stops the application, if Antipode cannot.',
+    ),
   returns: flag.describe(
     'The application ran in the target region before, so its leftover objects are replaced.',
   ),

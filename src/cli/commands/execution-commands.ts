@@ -7,6 +7,7 @@ import type { ScenarioFacts } from '../../domain/records/scenario/facts.ts';
 import { dependencyWarnings } from '../../domain/records/scenario/order.ts';
 import { describePrediction, predict } from '../../domain/views/overview/prediction.ts';
 import {
+  describeSelfFencing,
   expectedRefusal,
   type FailoverPreview,
   failoverNotes,
@@ -95,14 +96,14 @@ async function confirmFailover(
   );
 }
 
-function describeSource({ from, source, closes }: FailoverPreview, isLatest: boolean): string {
+function describeSource({ from, source, closes, selfFences }: FailoverPreview, isLatest: boolean): string {
   if (source === 'Left')
     return 'the scenario has already failed over; only an unsuccessful failover can be repeated';
   const state = `${from} ${{ Serves: 'is still serving', Lost: 'is down', Unknown: 'may still be serving' }[source]}`;
   if (closes !== true)
     return `${state}. It will NOT be fenced until Antipode has the permission, so both regions can run the application, and new writes in ${from} are lost (split-brain risk)`;
   const capture = isLatest ? ', and a final capture of up to a minute replaces this recovery point' : '';
-  return `${state}. If it answers, it is fenced first${capture}. Otherwise it is fenced as soon as it is reachable`;
+  return `${state}. If it answers, it is fenced first${capture}. Otherwise ${describeSelfFencing(selfFences)}`;
 }
 
 interface FailoverOptions extends StartOptions, YesOption {

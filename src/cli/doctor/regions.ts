@@ -42,6 +42,10 @@ const REMEDIES: Readonly<Partial<Record<RegionHealthReason, string>>> = {
   TooFewObservers: 'fix the observers named in the message; until then, failover must be started manually',
   WaitingForObservers: 'run doctor again in a moment',
   ScaledToZero: 'run a DR test to check that its autoscaler adds nodes',
+  AgentSilent:
+    'run in the region: kubectl logs -n antipode-system -l app.kubernetes.io/component=fence-agent',
+  AgentMissing: "upgrade the region's chart, with bothWays=true",
+  NoBucket: 'set the chart value store.s3, store.azure or store.gcs',
   NoProbePassedYet: 'correct the probe, or deploy the endpoint that it checks',
 };
 
@@ -66,7 +70,7 @@ function checkRegion(region: RegionObject): readonly Finding[] {
   // A region is unreachable because it has failed, but otherwise unhealthy because it is unreachable.
   const cause = isLost(region) ? 'Healthy' : 'Reachable';
   const found = conditions
-    .filter(({ status }) => status !== 'True')
+    .filter(({ type, status }) => status !== 'True' && !(type === 'SelfFencing' && isOut(region)))
     .toSorted((a, b) => Number(b.type === cause) - Number(a.type === cause))
     .map((one) => ({
       ...findingOf(about, one),
@@ -96,7 +100,7 @@ function checkQuorum(region: string, quorum: QuorumStatus | undefined): readonly
 }
 
 const findingOf = (about: string, { type, status, reason, message }: Condition): Finding => ({
-  state: status === 'Unknown' || WARNING_REASONS.has(reason) ? 'Look' : 'Wrong',
+  state: status === 'Unknown' || type === 'SelfFencing' || WARNING_REASONS.has(reason) ? 'Look' : 'Wrong',
   about,
   message: `${type === 'Healthy' && status === 'False' ? 'Not healthy' : type}: ${message}`,
   remedy: remedyOf(reason, about),

@@ -20,6 +20,8 @@ export interface LocalState {
   readonly lostRegion: string;
   /** Its API server answers all the same. */
   readonly isReachable: boolean;
+  /** The UID of its cluster, if its fence agent answers. */
+  readonly agent: string | undefined;
   /** The execution to run. */
   readonly execution: JournalEntry;
   /** The failed execution that it continues, if any. */
@@ -27,6 +29,14 @@ export interface LocalState {
   /** Makes a new status durable. The controller acts on it only after this has returned. */
   readonly save: (execution: JournalEntry, signal: AbortSignal) => Promise<void>;
 }
+
+const SELF_FENCING = {
+  type: 'SelfFencing',
+  status: 'True',
+  reason: 'AgentWatching',
+  message: '',
+  lastTransitionTime: '1970-01-01T00:00:00Z',
+};
 
 export function localObjective(state: LocalState): Cluster {
   const { scenario, status, lostRegion, earlier, save } = state;
@@ -61,6 +71,8 @@ export function localObjective(state: LocalState): Cluster {
         status: {
           verdict: state.isReachable ? 'Unknown' : 'Failed',
           message: 'declared lost by antipode recover',
+          clusterUid: state.agent,
+          conditions: state.agent === undefined ? [] : [SELF_FENCING],
         },
       },
       ...[execution, ...(earlier === undefined ? [] : [earlier])].map(executionObject),

@@ -145,6 +145,7 @@ function executionDeps(deps: EmergencyDeps): Omit<ExecutionDeps, 'hooks' | 'life
     },
     storePlace: () => place,
     store: () => store,
+    agentStore: store,
     isReleased: (label, signal) => isReleasedInStore(label, store, signal),
     announcer: externalDnsPublisher(objective),
     platforms: platformReads(clock),

@@ -96,12 +96,12 @@ function regionLines(
   { style, now }: RenderOptions,
   width?: number,
 ): readonly string[] {
-  const rows = regions.map(({ name, verdict, since: start, zones, message }) => [
+  const rows = regions.map(({ name, verdict, since: start, zones, message, notSelfFencing }) => [
     name,
     verdict,
     since(start, now),
     zones ?? '-',
-    verdict === 'Healthy' ? '' : line(message ?? ''),
+    line((verdict === 'Healthy' ? notSelfFencing : message) ?? ''),
   ]);
   const [head = '', ...lines] = table([['REGION', 'VERDICT', 'SINCE', 'ZONES', ''], ...rows]);
   if (regions.length === 0) return [];

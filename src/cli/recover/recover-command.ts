@@ -6,10 +6,10 @@ import { drExecutionSpec } from '../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
 import { volumesLackingData } from '../../domain/executions/admission/empty-volumes.ts';
-import { emergencyStatus } from '../../domain/executions/fencing/emergency.ts';
+import { emergencyPlacement, emergencyStatus } from '../../domain/executions/fencing/emergency.ts';
 import { namespaceMapper } from '../../domain/objects/namespace-mapping.ts';
 import { hasEnded } from '../../domain/records/journal/ended.ts';
-import { hasBegun, hasSucceeded } from '../../domain/records/journal/rollback.ts';
+import { hasBegun, sourceStop } from '../../domain/records/journal/rollback.ts';
 import { pendingStep } from '../../domain/records/journal/step-kinds.ts';
 import { oriented } from '../../domain/records/scenario/reverse-replication.ts';
 import { resolveRecord } from '../../recovery/dns/external-dns.ts';
@@ -31,6 +31,7 @@ import { type AddCommand, withImpersonationOptions } from '../connection/with-ob
 import type { CliContext } from '../context.ts';
 import { type JournalEntry, missingObjects, RESTART_HINT } from '../emergency/journal.ts';
 import { localObjective } from '../emergency/local-objective.ts';
+import { leaveOrder } from '../emergency/order-fence.ts';
 import { earlierMoves, moveRecorder } from '../emergency/record-move.ts';
 import { runExecution } from '../emergency/run-execution.ts';
 import { atOption } from '../input/point-options.ts';
@@ -213,6 +214,7 @@ async function recover(recovery: Recovery, options: RecoverOptions, cli: CliCont
     },
     lostRegion: spec.source.region,
     isReachable: source !== undefined,
+    agent: facts.isSelfFencing ? recovery.sourceCluster : undefined,
     execution,
     earlier,
     save,
@@ -241,7 +243,13 @@ async function recover(recovery: Recovery, options: RecoverOptions, cli: CliCont
     return problem(
       `the recovery has ended, but the cluster no longer has ${firstFew(missing, 3)}. ${RESTART_HINT}`,
     );
-  const text = `\n${describeEnd(withoutDnsClaim(followed.execution, spec), 'text')}\n${await nextSteps(spec, target, followed.execution, cli)}`;
+  const isOrdered = await leaveOrder(
+    recovery,
+    emergencyPlacement({ ...execution, status: followed.execution.status }),
+    spec,
+    cli,
+  );
+  const text = `\n${describeEnd(withoutDnsClaim(followed.execution, spec), 'text')}\n${await nextSteps(spec, { cluster: target, isOrdered }, followed.execution, cli)}`;
   return phase === 'Succeeded'
     ? done(text)
     : {
@@ -276,12 +284,13 @@ function warningsTo({ stderr }: CliContext): Log {
 /** @throws KubeError */
 async function nextSteps(
   { dns, source }: DRScenarioSpec,
-  cluster: Cluster,
+  { cluster, isOrdered }: { readonly cluster: Cluster; readonly isOrdered: boolean },
   { status: { phase, steps = [] } }: ReadExecution,
   { signal }: CliContext,
 ): Promise<string> {
   const isComplete = phase === 'Succeeded';
-  const isFenced = hasSucceeded(steps, 'Close') && !hasBegun(steps, 'Reopen');
+  const isFenced = sourceStop(steps) !== undefined && !hasBegun(steps, 'Reopen');
+  const order = isOrdered ? '. It fences itself if it reads its order in the bucket' : '';
   const records = await Promise.all(
     dns.records.map(async (record) => {
       const resolved = await resolveRecord(
@@ -301,5 +310,5 @@ async function nextSteps(
           `DNS was not changed. Set these records${isComplete ? '' : ' once the application works'}:`,
           records.flat(),
         );
-  return `${changes}${isComplete ? `The move is recorded in ${cluster.name}. An operator that returns will keep it, and fence ${source.region} if it is permitted to.\n` : ''}${isFenced ? `${source.region} is fenced` : `Nothing has stopped the application in ${source.region}: keep traffic away from there until it is fenced`}.\n`;
+  return `${changes}${isComplete ? `The move is recorded in ${cluster.name}. An operator that returns will keep it, and fence ${source.region} if it is permitted to.\n` : ''}${isFenced ? `${source.region} is fenced` : `Nothing has stopped the application in ${source.region}: keep traffic away from there until it is fenced${order}`}.\n`;
 }

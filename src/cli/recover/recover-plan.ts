@@ -20,7 +20,7 @@ import { oriented, reversedSpec } from '../../domain/records/scenario/reverse-re
 import { readFence } from '../../recovery/fencing/fence.ts';
 import type { OpenPoint } from '../../replication/engine.ts';
 import { readOwnerRecord } from '../../replication/points/owner-records.ts';
-import { withConfirmation } from '../../replication/points/ownership-marker.ts';
+import { readMarker, withConfirmation } from '../../replication/points/ownership-marker.ts';
 import type { ScenarioIdentity, ScenarioName } from '../../replication/scenario.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { announcement, type YesOption } from '../commands/confirm.ts';
@@ -35,6 +35,7 @@ import {
   RESTART_HINT,
   type Successor,
 } from '../emergency/journal.ts';
+import { agentAnswers } from '../emergency/order-fence.ts';
 import type { EmergencyDeps } from '../emergency/run-execution.ts';
 import { openStoredPoint, storedPoints } from '../emergency/stored-points.ts';
 import { loadScenarioFile } from '../input/scenario-file.ts';
@@ -59,6 +60,8 @@ export interface Recovery
   readonly facts: EmergencyFacts;
   /** When the source last matched the point, if that was after its capture (RFC 3339). */
   readonly confirmedAt: string | undefined;
+  /** The UID of the point's cluster. Undefined in a rehearsal, which must never fence it. */
+  readonly sourceCluster: string | undefined;
   /** Undefined in a rehearsal. */
   readonly successor: Successor | undefined;
   /** Whether the user left the choice of the point to the command. A damaged volume may then use an earlier copy. */
@@ -126,8 +129,19 @@ export async function prepareRecovery(
   const owner = await readOwnerRecord(store, scenario, signal);
   const { confirmedAt } = await withConfirmation({ name, digest: point.digest }, store, signal);
   const leavesSource = options.rehearsal === true || last?.status.phase === 'Succeeded';
-  const found = leavesSource ? 'this is a rehearsal' : await findSource(point, options, cli);
+  const sourceCluster = options.rehearsal
+    ? undefined
+    : (await readMarker(store, name, signal))?.verified?.sourceCluster;
+  const [found, isSelfFencing] = await Promise.all([
+    leavesSource ? 'this is a rehearsal' : findSource(point, options, cli),
+    !leavesSource && sourceCluster !== undefined && agentAnswers(store, sourceCluster, cli),
+  ]);
+  const unreached = (why: string): string =>
+    isSelfFencing
+      ? `${sourceRegion} answers only through the bucket: it stops the application's Pods itself, and its last writes are lost`
+      : `${sourceRegion} is not fenced: ${why}. If it is still serving, both regions will run the application (split-brain risk)`;
   return {
+    sourceCluster,
     source: typeof found === 'string' ? undefined : found,
     scenario: point.manifest.scenario,
     context: cluster.name,
@@ -137,7 +151,7 @@ export async function prepareRecovery(
     store,
     secrets,
     place: placeForPods(opened.spec, written),
-    facts: { spec: withoutMoverSecret(written), recorded, fence, isReplacing },
+    facts: { spec: withoutMoverSecret(written), recorded, fence, isReplacing, isSelfFencing },
     successor: options.rehearsal
       ? undefined
       : {
@@ -159,7 +173,7 @@ export async function prepareRecovery(
           `replicator ${replicator} is skipped, because its signing key is in the objective cluster. Promote its system manually before you continue`,
       ),
       typeof found === 'string'
-        ? `${sourceRegion} is not fenced: ${found}. If it is still serving, both regions will run the application (split-brain risk)`
+        ? unreached(found)
         : `${sourceRegion} answers as context ${found.name} (${found.server}): the application's Pods there are stopped first. Its last writes are copied, unless you named a point`,
     ],
   };

@@ -24,7 +24,7 @@ import { createWorkloadThrottle, type WorkloadThrottle } from './running/workloa
 
 export interface ExecutionDeps
   extends Deps<'objective' | 'cachedObjective' | 'objectiveUid' | 'accessPolicy' | 'transfers' | 'platforms'>,
-    Deps<'announcer' | 'authority' | 'resolveHost' | 'clock' | 'log' | 'events' | 'lifetime'> {
+    Deps<'announcer' | 'authority' | 'resolveHost' | 'clock' | 'log' | 'events' | 'lifetime' | 'agentStore'> {
   readonly clusters: Clusters;
   readonly engine: (spec: DRScenarioSpec) => Engine;
   readonly points: (spec: DRScenarioSpec) => Points;
@@ -70,6 +70,7 @@ export interface ExecutionDeps
 export const standaloneDeps = (objective: Cluster, clock: Clock) =>
   ({
     cachedObjective: objective,
+    agentStore: undefined,
     isReleased: (label, signal) => hasReleasedFences(label, objective, signal),
     turns: { requestPreparation: ignore, requestStart: ignore },
     transfers: { of: () => [] },

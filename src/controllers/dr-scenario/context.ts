@@ -37,7 +37,8 @@ export interface Context extends DRScenarioDeps {
 /** Cancels every job that depends on the direction of replication, and drops what is cached about the source and recovery regions. */
 export function resetReplication(key: Key, { jobs, histories, engines }: Context): void {
   histories.delete(keyText(key));
-  const { fencing: _fencing, fenceGuard: _guard, moveRecords: _records, features, ...replicationJobs } = jobs;
+  const { fencing: _fencing, fenceGuard: _guard, moveRecords: _records, ...others } = jobs;
+  const { standingOrders: _orders, features, ...replicationJobs } = others;
   for (const job of Object.values(replicationJobs)) job.cancel(key);
   for (const { job } of features) job.cancel(key);
   engines.releaseLogs(key);

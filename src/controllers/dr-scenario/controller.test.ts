@@ -260,6 +260,7 @@ function running(rehearse: (signal: AbortSignal) => DryRunProgress | Promise<Dry
       ],
       deletionChecks: { check: () => undefined, cancel: ignore },
       ownerRecords: { resultOf: () => undefined, start: () => undefined, cancel: ignore },
+      standingOrders: { start: () => undefined, resultOf: () => undefined, cancel: () => undefined },
       moveRecords: {
         resultOf: () => undefined,
         start: () => ({

@@ -154,6 +154,7 @@ function forgetScenario(key: Key, context: Context): Next {
   context.jobs.fencing.cancel(key);
   context.jobs.fenceGuard.cancel(key);
   context.jobs.moveRecords.cancel(key);
+  context.jobs.standingOrders.cancel(key);
   context.metrics.forgetScenario(keyText(key));
   return done;
 }

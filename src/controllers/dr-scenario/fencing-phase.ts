@@ -1,4 +1,5 @@
 /** The first phase of a scenario's reconcile. Every later phase relies on the active region and the owner that it finds. */
+
 import { drScenarioKind } from '../../api/v1alpha1/dr-scenario.ts';
 import type { DRScenarioEventReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
 import { elapsed, fromRfc3339, minutes, seconds } from '../../domain/base/time.ts';
@@ -12,6 +13,7 @@ import { type Context, resetReplication } from './context.ts';
 import { lacksAttemptFence } from './fencing/locate.ts';
 import { moveRecordRequestOf, withRecordProblem } from './fencing/move-recorder.ts';
 import { fencingRequestOf, isMoving, runningMoveOf, writtenSpecOf } from './fencing/request.ts';
+import { orderRequestOf } from './fencing/standing-order.ts';
 import { type FencingView, fencingView, hasFences, isFencedIn } from './fencing/view.ts';
 import { identityOf, type ScenarioInputs } from './inputs.ts';
 import { confirmedStanding, inheritsFences, withOwnership } from './ownership/view.ts';
@@ -26,7 +28,7 @@ export async function reconcileFencing(
   context: Context,
   signal: AbortSignal,
 ): Promise<FencingPhase> {
-  const { fencing, moveRecords, deletionChecks } = context.jobs;
+  const { fencing, moveRecords, standingOrders, deletionChecks } = context.jobs;
   const gathered = {
     ...stored,
     parsed: { ...stored.parsed, status: withUnconfirmedMove(stored.parsed.status) },
@@ -44,10 +46,12 @@ export async function reconcileFencing(
   // If its successor is deleted, it starts again by reading the fences.
   if (standing?.state === 'TakenOver') fencing.cancel(key);
   const { records, unverified } = recorded ?? {};
-  const request =
+  const own =
     standing?.state === 'TakenOver'
       ? undefined
       : fencingRequestOf(gathered, records, inheritsFences(gathered, standing), unverified);
+  const answer = standingOrders.start(key, orderRequestOf(gathered, own))?.result;
+  const request = own && { ...own, answer };
   const fences = fencing.start(key, request);
   const located = withRecordProblem(
     fencingView(gathered, request, fences, guardFences(key, gathered, context)),

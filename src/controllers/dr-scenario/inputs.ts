@@ -22,7 +22,6 @@ export interface RegionView extends RegionFacts {
   readonly providerRegion: string;
   /** For how long it may be unreachable before its scenarios report that. */
   readonly lostAfter: Millis;
-  readonly clusterUid?: string | undefined;
   readonly managementCluster?: ManagementCluster;
 }
 

@@ -19,6 +19,7 @@ test('each job has its own queue, under the name that metrics and dashboards use
     ...servicesOf(unused),
     store: unused,
     storeAt: unused,
+    agentStore: undefined,
     holderOf: unused,
     isGroupBusy: unused,
     outlines: new Map(),
@@ -42,6 +43,6 @@ test('each job has its own queue, under the name that metrics and dashboards use
   });
 
   expect(names.toSorted().join(' ')).toBe(
-    'appearances captures deletions finds garbage gates guards inspections integrity locks lookouts looks moves names owners profiles replicators retained reviews standbys stores volumes',
+    'appearances captures deletions finds garbage gates guards inspections integrity locks lookouts looks moves names orders owners profiles replicators retained reviews standbys stores volumes',
   );
 });

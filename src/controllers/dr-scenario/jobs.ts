@@ -33,6 +33,7 @@ import { createFenceReconciler } from './fencing/fence-reconciler.ts';
 import { createMoveRecorder } from './fencing/move-recorder.ts';
 import { createReachabilityPoller } from './fencing/reachability-poller.ts';
 import type { FencingDeps } from './fencing/read-fences.ts';
+import { createStandingOrders } from './fencing/standing-order.ts';
 import { createDeletionChecks } from './ownership/deletion-check.ts';
 import { createOwnerRecorder } from './ownership/recorder.ts';
 import { discoveryFeature, integrityFeature } from './points/features.ts';
@@ -49,7 +50,9 @@ export interface ScenarioJobsDeps
   extends Omit<RunCaptureDeps, 'clusters'>,
     ReplicatorDeps,
     Pick<FencingDeps, 'isGroupBusy' | 'holderOf' | 'platforms'>,
-    Deps<'restorer' | 'mover' | 'storeAt' | 'authority' | 'resolveHost' | 'transfers' | 'events'> {
+    Deps<
+      'restorer' | 'mover' | 'storeAt' | 'authority' | 'resolveHost' | 'transfers' | 'events' | 'agentStore'
+    > {
   /** Receives the key of a scenario when one of its jobs has a new result. */
   readonly scenarios: Pick<WorkQueue, 'add'>;
 }
@@ -98,6 +101,7 @@ export function createScenarioJobs(deps: ScenarioJobsDeps, declareJob: DeclareJo
     deletionChecks: job({ name: 'deletions', workers: 2 }, createDeletionChecks),
     ownerRecords: job({ name: 'owners', workers: 2 }, createOwnerRecorder),
     moveRecords: job({ name: 'moves', workers: 8 }, createMoveRecorder),
+    standingOrders: job({ name: 'orders', workers: 8 }, createStandingOrders),
     fencing: job({ name: 'gates', workers: 32, deadline: STORE_READ_DEADLINE }, (queued) => {
       const clusters = { region: (name: string) => deps.clusters.region(name, NO_SCENARIO) };
       const poller = declareJob({ name: 'lookouts', workers: 4 }, (queue) =>

@@ -15,6 +15,7 @@ import { after, done, type Key, type Next, type Reconcile } from '../../system/k
 import type { Prober } from '../../system/probes/prober.ts';
 import type { Deps, Watched } from '../deps.ts';
 import { publishStatus } from '../resources.ts';
+import type { Update } from './access-conditions.ts';
 import { currentCache, type RegionCache, type Round } from './cache.ts';
 import { collectVotes, type QuorumDecision } from './collect-votes.ts';
 import { type NodeWatch, watchNodes } from './control-plane.ts';
@@ -41,6 +42,8 @@ export interface RegionHealthDeps
   readonly operator?: RegionHealthStatus['operator'];
   /** Undefined when running as an observer, which shares its view of every region and ignores `spec.quorum`. */
   readonly observerLinks: ObserverLinks | undefined;
+  /** The `SelfFencing` condition by region. An observer has none. */
+  readonly agents?: ReadonlyMap<string, Update>;
   /** An observer knows no scenarios. */
   readonly watched: Pick<Watched, 'scenarios'>;
 }
@@ -181,7 +184,8 @@ async function publish(
 ): Promise<Tick | undefined> {
   const { clock, objective, accessPolicy, operator } = deps;
   const { object, status: before } = subject;
-  const surroundings = { accessPolicy, operator, objectiveRegion: await deps.objectiveRegion(signal) };
+  const agent = deps.agents?.get(object.metadata.name);
+  const surroundings = { accessPolicy, operator, agent, objectiveRegion: await deps.objectiveRegion(signal) };
   const status = statusOf(subject, results, decision, surroundings, clock.now());
   const recent = publishedAt !== undefined && between(publishedAt, clock.tick()) < REGION_REFRESH_INTERVAL;
   if (recent && isSameRegionStatus(before, status)) return publishedAt;

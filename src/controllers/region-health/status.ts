@@ -39,6 +39,8 @@ type ZoneStatus = NonNullable<RegionHealthStatus['zones']>[number];
 export interface OperatorContext {
   readonly operator?: RegionHealthStatus['operator'];
   readonly accessPolicy: AccessPolicy;
+  /** Undefined until this process has checked the fence agent. */
+  readonly agent?: Update | undefined;
   /** The region where the operator runs, or undefined if its nodes are not labelled. */
   readonly objectiveRegion: string | undefined;
 }
@@ -47,7 +49,7 @@ export function statusOf(
   subject: ValidSubject,
   results: RegionCheckResults,
   decision: QuorumDecision,
-  { accessPolicy, objectiveRegion, operator }: OperatorContext,
+  { accessPolicy, objectiveRegion, operator, agent }: OperatorContext,
   now: Instant,
 ): RegionHealthStatus {
   const { raw, verdict, cache, view, quorum } = decision;
@@ -59,6 +61,7 @@ export function statusOf(
     discovered(decision, subject.object.metadata.name),
     health(verdict, decision),
     ...(quorum === undefined ? [] : [quorum.condition]),
+    ...(agent === undefined ? [] : [agent]),
   ];
   return truncateToSchema(regionHealthStatus, {
     observedGeneration: subject.generation,

@@ -16,3 +16,6 @@ export const HELPER_NAME = 'antipode-isolation';
 
 /** Marks the namespaces that a dry run creates for a few seconds. The chart lets the region's account delete them. */
 export const STAND_IN_LABEL = 'antipode.dev/stand-in';
+
+/** The chart creates it empty. The operator writes the fence agent's settings to it, and the agent what it has obeyed. */
+export const AGENT_SECRET = { namespace: MOVER_NAMESPACE, name: 'antipode-fence-agent' } as const;

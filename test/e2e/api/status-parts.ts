@@ -151,6 +151,7 @@ export const move: Whole<MovePlan> = {
   planned: true,
   continues: true,
   closable: true,
+  agent: 'uid',
   returns: true,
   fenced: true,
   unsettledSince: time,

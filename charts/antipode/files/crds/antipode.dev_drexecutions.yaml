@@ -501,7 +501,7 @@ spec:
                     type: object
                     properties:
                       id:
-                        description: 'Step ID, derived from the plan: `prepare`, `close`, `capture`, `clear`, `open`, `restore/<unit>`, `verify`, `verify-data`, `dns/<hostname>`, `check/<name>`, `cleanup`, `report`, and for a rollback `withdraw` and `reopen`. A replicator has `prepare-demotion/<name>`, `demote/<name>`, `start-promotion/<name>`, `promote/<name>`, `revert/<name>` and `clone/<name>`. A restore of PVC data has `fill/<PVC>`, `stop`, `swap` and `start`, or `put-back/<PVC>`. A Restore ends with `recapture`. A group has `scenario/<namespace>/<name>`, and in a planned move a check for each set of connected scenarios.'
+                        description: 'Step ID, derived from the plan: `prepare`, `close`, `capture`, `clear`, `self-fence`, `open`, `restore/<unit>`, `verify`, `verify-data`, `dns/<hostname>`, `check/<name>`, `cleanup`, `report`, and for a rollback `withdraw` and `reopen`. A replicator has `prepare-demotion/<name>`, `demote/<name>`, `start-promotion/<name>`, `promote/<name>`, `revert/<name>` and `clone/<name>`. A restore of PVC data has `fill/<PVC>`, `stop`, `swap` and `start`, or `put-back/<PVC>`. A Restore ends with `recapture`. A group has `scenario/<namespace>/<name>`, and in a planned move a check for each set of connected scenarios.'
                         type: string
                         minLength: 1
                         maxLength: 600
@@ -538,6 +538,7 @@ spec:
                           - Scenario
                           - Verify
                           - VerifyData
+                          - SelfFence
                       phase:
                         description: Step phase.
                         type: string

@@ -29,6 +29,13 @@ export const regionHealthReasons = {
   CredentialsExpired: 'The token of the kubeconfig has expired.',
   CredentialsNotRenewed:
     "The short-lived token of the operator's identity could not be renewed. The last one stays in use.",
+  // SelfFencing
+  AgentWatching:
+    'The fence agent answers through the bucket, so the region can be fenced without its API server.',
+  AgentSilent: 'The fence agent does not answer. Its log says why.',
+  AgentMissing: 'The region has no fence agent: its chart is older, or lacks bothWays.',
+  AgentUnchecked: 'The operator cannot use the bucket, or cannot give the fence agent its credentials.',
+  NoBucket: "The installation's store is not a bucket, so no region can fence itself.",
   // AccessRestricted
   AccessRestricted:
     'Only the scenarios listed in spec.access, or without it those of administrators, may protect and restore in this region.',

@@ -15,7 +15,8 @@ import {
 import type { ExecutionReport } from '../../../domain/executions/report/report.ts';
 import { isKnownToRunPods } from '../../../domain/executions/report/running-pods.ts';
 import { type ExecutionPlan, kindOf, type PlanKind } from '../../../domain/records/journal/plan-kind.ts';
-import { hasSucceeded } from '../../../domain/records/journal/rollback.ts';
+import { hasBegun, hasSucceeded } from '../../../domain/records/journal/rollback.ts';
+import { removalCommand } from '../../../recovery/fencing/policy.ts';
 import { MAX_STATUS_MESSAGE } from '../running/running-status.ts';
 
 interface End {
@@ -68,8 +69,13 @@ function waitOf({ plan, steps }: End): string {
 
 function stillFenced({ execution, plan: { sourceRegion }, steps }: End): readonly string[] {
   const command = `kubectl dr open ${execution.spec.scenario} ${sourceRegion} -n ${execution.namespace}`;
-  return hasSucceeded(steps, 'Close')
-    ? [`${sourceRegion} stays fenced. To run the application there again: ${command}`]
+  if (hasSucceeded(steps, 'Close'))
+    return [`${sourceRegion} stays fenced. To run the application there again: ${command}`];
+  const removal = removalCommand({ namespace: execution.namespace, name: execution.spec.scenario });
+  return hasBegun(steps, 'SelfFence')
+    ? [
+        `${sourceRegion} may have fenced itself. To run the application there again while Antipode cannot reach it, run there: ${removal}`,
+      ]
     : [];
 }
 

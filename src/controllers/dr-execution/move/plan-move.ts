@@ -43,6 +43,9 @@ export function planMove(
   const { closable } = fenceOf(from.region) ?? {};
   const closes =
     isPlanned || (facts.source.isUnreachable !== true && closable !== false && from.tooMany !== true);
+  const mayOrder =
+    !isPlanned && closable === true && from.tooMany !== true && facts.source.isSelfFencing === true;
+  const agent = mayOrder ? facts.source.clusterUid : undefined;
   const continues = !isPlanned && [placement, attempted].some((one) => one?.active.region === target);
   const hasSamePoint = unfinished?.plan.pointDigest === point.digest;
   // A final capture would replace the PVCs with which an earlier attempt is running.
@@ -92,6 +95,7 @@ export function planMove(
     ...(isPlanned && { planned: true }),
     ...(continues && { continues }),
     ...(closable === true && { closable }),
+    ...(agent !== undefined && { agent }),
     ...((clears || resumes) && { returns: true }),
     ...((resumes ? earlier.fenced : left) && { fenced: true }),
     ...(departure && { departure }),
@@ -101,11 +105,12 @@ export function planMove(
     ['Close', closes],
     ['Capture', captures],
     ['Clear', clears],
+    ['SelfFence', agent !== undefined],
     ['Open', isPlanned || clears || isFenced],
   ];
   const stepOf = (kind: StepKind): StepStatus => ({
     ...pendingStep(kind),
-    ...(!isPlanned && (kind === 'Close' || kind === 'Capture') && { optional: true }),
+    ...(!isPlanned && ['Close', 'Capture', 'SelfFence'].includes(kind) && { optional: true }),
   });
   return { move, continued, steps: rows.flatMap(([kind, isNeeded]) => (isNeeded ? [stepOf(kind)] : [])) };
 }

@@ -1,10 +1,9 @@
 /** The close step. It stops the application in the source of a move, and leaves its PVCs ready for the final capture. */
 
-import { textAt } from '../../../api/fields.ts';
 import { firstFew } from '../../../domain/base/first-few.ts';
 import { between, seconds } from '../../../domain/base/time.ts';
 import { describeOnlyCopies } from '../../../domain/data/volumes/uncopied-data.ts';
-import { nodesLostBefore } from '../../../domain/executions/fencing/lost-nodes.ts';
+import { areOnLostNodes, nodesLostBefore } from '../../../domain/executions/fencing/lost-nodes.ts';
 import { onlyCopiesIn } from '../../../domain/executions/protection/inventory.ts';
 import { recreatePvcs } from '../../../recovery/fencing/deleted-pvcs.ts';
 import { fenceRegion, writeFence } from '../../../recovery/fencing/fence.ts';
@@ -47,7 +46,7 @@ const fenceIfPossible: FenceStep['work'] = async (fence, context, signal) => {
   if (fenced.kind !== 'waiting') return fenced;
   const lost = nodesLostBefore((await cluster.list(NODES, {}, signal)).items, clock.now());
   const pods = lost.length === 0 ? [] : await livePods(cluster, side, signal);
-  return pods.length > 0 && pods.every((pod) => lost.includes(textAt(pod, 'spec', 'nodeName') ?? ''))
+  return areOnLostNodes(pods, lost)
     ? {
         kind: 'failed',
         message: `new Pods are denied, but nodes are lost, so it is ${describeTerminating(pods)}`,

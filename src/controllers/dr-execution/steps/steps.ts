@@ -1,4 +1,5 @@
 /** Maps each kind of step to its implementation. Their ordering is defined in domain/records/journal/step-kinds.ts. */
+
 import type { StepKind } from '../../../domain/records/journal/step-kinds.ts';
 import { runningKind } from '../kinds/kinds.ts';
 import { capture } from './capture.ts';
@@ -15,6 +16,7 @@ import { recapture } from './recapture.ts';
 import { clone, demote, prepareDemotion, promote, revert, startPromotion } from './replicators.ts';
 import { report } from './report.ts';
 import { restore } from './restore.ts';
+import { selfFence } from './self-fence.ts';
 import type { StepActions } from './step.ts';
 import { verify } from './verify.ts';
 
@@ -28,6 +30,7 @@ export const STEPS: Readonly<Record<StepKind, StepActions>> = {
   Close: close,
   Capture: { ...capture, replacesJournal: true },
   Clear: clear,
+  SelfFence: selfFence,
   Open: open,
   Withdraw: withdraw,
   Reopen: reopen,

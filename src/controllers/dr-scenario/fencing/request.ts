@@ -1,5 +1,6 @@
 /** The request and result types of the fence reconciler. Pure. */
 
+import type { OrderResult } from '../../../api/fence-agent.ts';
 import type { MoveRecord } from '../../../api/move-record.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { DivergenceStatus, FenceStatus } from '../../../api/v1alpha1/dr-scenario-fencing.ts';
@@ -67,6 +68,8 @@ export interface FencingRequest {
   /** A scenario that is older than a move, and does not know it, was restored from a backup or cut off. */
   readonly createdAt?: Instant | undefined;
   readonly inheritedEpoch?: number | undefined;
+  /** What the fence agent of the previous region last reported. */
+  readonly answer?: OrderResult | undefined;
   /** Whether it takes over the fences that a deleted scenario has left in its namespaces. */
   readonly inheritsFences: boolean;
 }

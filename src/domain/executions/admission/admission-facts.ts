@@ -164,6 +164,8 @@ export function regionFactsOf(status: RegionHealthStatus, spec: RegionHealthSpec
     isUnproven: isUnused(status),
     otherCluster: status.otherClusterUid,
     isRejected: status.rejected,
+    clusterUid: status.clusterUid,
+    isSelfFencing: (findCondition(status.conditions, 'SelfFencing')?.status ?? 'False') !== 'False',
     isAbsent: spec === undefined ? status.absent : spec.clusterRef === undefined,
     message,
     access: spec?.access,

@@ -17,10 +17,18 @@ export interface EmergencyFacts {
   readonly fence: Placement | undefined;
   /** The fence records an emergency recovery that this one replaces. */
   readonly isReplacing?: boolean;
+  /** The source's fence agent answers, and it exists only where fencing is permitted. */
+  readonly isSelfFencing?: boolean;
 }
 
 /** Builds the status that the operator would have published. It has no DNS records, because those need the operator. */
-export function emergencyStatus({ spec, recorded, fence, isReplacing }: EmergencyFacts): DRScenarioStatus {
+export function emergencyStatus({
+  spec,
+  recorded,
+  fence,
+  isReplacing,
+  isSelfFencing,
+}: EmergencyFacts): DRScenarioStatus {
   const { source, recovery } = oriented(spec, recorded);
   const placement = newestOf([recorded, isReplacing || fence?.state === 'Moving' ? undefined : fence]);
   const switchedElsewhere = [...hostnamesOf(spec), ...(spec.dns.switchedElsewhere ?? [])].slice(-64);
@@ -34,7 +42,7 @@ export function emergencyStatus({ spec, recorded, fence, isReplacing }: Emergenc
     // As an abandoned attempt, it is stopped and its PVCs are replaced.
     attemptedPlacement: isReplacing ? fence : undefined,
     gates: [
-      { region: source.region },
+      { region: source.region, ...(isSelfFencing && { closable: true }) },
       { region: recovery.region, closable: true, epoch: fence?.epoch, state },
     ],
   };

@@ -21,3 +21,7 @@ export function nodesLostBefore(nodes: readonly KubeObject[], fencedAt: Instant)
     })
     .map(({ metadata }) => metadata.name);
 }
+
+/** Whether there are Pods, and no kubelet is left to stop any of them. */
+export const areOnLostNodes = (pods: readonly KubeObject[], lost: readonly string[]): boolean =>
+  pods.length > 0 && pods.every((pod) => lost.includes(textAt(pod, 'spec', 'nodeName') ?? ''));

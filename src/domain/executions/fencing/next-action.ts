@@ -7,6 +7,7 @@
  * While the previous region is unreachable or may not be fenced, replication is reversed without it.
  */
 
+import type { OrderResult } from '../../../api/fence-agent.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { AttemptedPlacement, Placement, Side } from '../../../api/v1alpha1/placement.ts';
 import {
@@ -39,6 +40,7 @@ export interface FencingRun extends Omit<FencingFacts, 'placement'> {
     readonly targetPlacement: Placement | undefined;
     readonly attemptToLeave?: AttemptedPlacement | undefined;
     readonly point?: string | undefined;
+    readonly answer?: OrderResult | undefined;
   };
   readonly placement: Placement | undefined;
   /** A fence or the store shows a later failover that is not known to have completed. */
@@ -152,16 +154,33 @@ function towardsFenced(run: FencingRun, placement: Placement): FencingAction {
   return towardsUnfenced(run, placement, whyNotFenced(run, left.region, decision));
 }
 
+/** It counts only while the operator cannot see the region for itself. */
+const agentAnswer = ({
+  request: { answer },
+  placement,
+  observations,
+}: FencingRun): OrderResult | undefined =>
+  answer?.epoch === placement?.epoch && !observations.has(placement?.left?.region ?? '') ? answer : undefined;
+
 function whyNotFenced(run: FencingRun, region: string, decision: FencingDecision): FencingState | undefined {
   if (decision.kind === 'denied') return unfenceable(region, decision.why);
   if (decision.kind === 'doubt')
     return undecided(run.request.scenario, `${region} is not fenced, because ${decision.why}`);
   if (run.fenced !== undefined && run.fenced.kind !== 'done')
     return inProgress(`${region} is being fenced: ${run.fenced.message}`);
-  if (run.fenced !== undefined || run.placement?.closedAt !== undefined) return undefined;
+  if (run.fenced !== undefined) return undefined;
+  const answer = agentAnswer(run);
+  if (answer?.state === 'Removed')
+    return undecided(
+      run.request.scenario,
+      `${region} is not fenced, because its fence was removed outside Antipode`,
+    );
+  if (answer === undefined ? run.placement?.closedAt !== undefined : answer.state === 'Fenced')
+    return undefined;
+  const agent = answer === undefined ? '' : `, and its fence agent reports: ${answer.message}`;
   return {
     kind: 'PreviousUnreachable',
-    message: `${region} is not fenced: its API server is unreachable. Workloads there may still accept writes (split-brain risk). Antipode keeps retrying; block traffic to ${region} until fencing completes.`,
+    message: `${region} is not fenced: its API server is unreachable${agent}. Workloads there may still accept writes (split-brain risk). Antipode keeps retrying; block traffic to ${region} until fencing completes.`,
   };
 }
 
@@ -173,7 +192,7 @@ function towardsUnfenced(
 ): FencingAction {
   const { active, epoch, closedAt } = placement;
   const inActive = run.observations.get(active.region);
-  const isEmpty = run.fenced?.kind === 'done';
+  const isEmpty = run.fenced?.kind === 'done' || agentAnswer(run)?.state === 'Fenced';
   const wasAwake = run.awakeEpoch === epoch && !isObservedFenced(inActive, active.region);
   const mayWrite = mayUnfence({ ...run, placement }, isEmpty);
   // Fencing is polled every second, and the run after it writes this fence again.
@@ -225,7 +244,7 @@ function afterFencing(
     return report(inProgress(`listing the unreplicated changes in ${left?.region}`));
   if (isDue(run, 'Settle')) return { kind: 'Settle', placement };
   const atRest = stateAtRest(run.request.scenario, placement, [
-    ...(run.spared ?? []),
+    ...(agentAnswer(run)?.spared ?? run.spared ?? []),
     ...(run.components ?? []),
   ]);
   if (isDue(run, 'CheckRisks') && atRest.kind !== 'Undecided') return { kind: 'CheckRisks', placement };

@@ -11,7 +11,7 @@ import {
 } from '../../../api/v1alpha1/placement.ts';
 import { hasEnded } from '../../records/journal/ended.ts';
 import type { ExecutionPlan } from '../../records/journal/plan-kind.ts';
-import { hasBegun, hasSucceeded, returnsToSource } from '../../records/journal/rollback.ts';
+import { hasBegun, hasSucceeded, returnsToSource, sourceStop } from '../../records/journal/rollback.ts';
 import { rolledBackWrites } from '../../records/journal/rollback-writes.ts';
 import { isServing } from '../../records/journal/serving.ts';
 import { subjectOf } from '../../records/journal/step-kinds.ts';
@@ -70,7 +70,7 @@ export function placementBy(execution: Executed): Placement | undefined {
   // A source that has neither failed nor been fenced still serves the parts that were not recovered.
   const { left, ...partial } = reached;
   const isLeft =
-    hasSucceeded(steps, 'Close') ||
+    sourceStop(steps) !== undefined ||
     (plan.sourceVerdict === 'Failed' &&
       steps.every((step) => step.kind !== 'DNS' || step.phase === 'Succeeded'));
   return { ...partial, state: 'Partial', ...(isLeft ? { left } : {}), ...direction };

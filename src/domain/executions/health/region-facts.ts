@@ -29,6 +29,9 @@ export interface RegionFacts {
   readonly isAbsent?: boolean | undefined;
   /** Its API server answers, but rejects the operator or has an untrusted certificate. */
   readonly isRejected?: boolean | undefined;
+  readonly clusterUid?: string | undefined;
+  /** Its fence agent answered the last ping, or that could not be checked. */
+  readonly isSelfFencing?: boolean;
   readonly message: string;
   /** What the region's owner allows scenarios to do. */
   readonly access?: RegionAccess;

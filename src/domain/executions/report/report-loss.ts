@@ -8,7 +8,7 @@ import { oldestDataOf } from '../../data/volumes/carry-forward.ts';
 import { isCopied } from '../../data/volumes/storage.ts';
 import { emptyVolumeCount, isLossGrowing, isLossless } from '../../objects/point-format/stored-text.ts';
 import { isMove, kindOf } from '../../records/journal/plan-kind.ts';
-import { hasSucceeded } from '../../records/journal/rollback.ts';
+import { hasSucceeded, sourceStop } from '../../records/journal/rollback.ts';
 import { subjectOf } from '../../records/journal/step-kinds.ts';
 import { writesEndOf } from '../health/observed-outage.ts';
 import { missingVolumes, storedCopies } from '../protection/copies.ts';
@@ -25,9 +25,6 @@ import {
 } from '../protection/loss.ts';
 import type { ReportFacts } from './report-facts.ts';
 
-const sourceStoppedAt = (steps: readonly StepStatus[]): Instant | undefined =>
-  fromRfc3339(steps.find(({ kind, phase }) => kind === 'Close' && phase === 'Succeeded')?.finishedAt);
-
 /** If the final capture trusted the sizes and times of files: the time of the point before it. */
 export const uncertainSince = (steps: readonly StepStatus[]): Instant[] =>
   steps.flatMap(({ kind, token = '' }) => (kind === 'Capture' ? (fromRfc3339(token) ?? []) : []));
@@ -41,7 +38,12 @@ export function writesOf({ plan, steps, source, startedAt, now }: ReportFacts): 
   if (!isMove(plan)) return { endedAt: startedAt, now };
   const region = source ?? { verdict: plan.sourceVerdict ?? 'Unknown' };
   const declaredAt = fromRfc3339(plan.lostAt ?? plan.verdictAt) ?? startedAt;
-  return { endedAt: writesEndOf(region, now, declaredAt) ?? sourceStoppedAt(steps), now, isLeft: true };
+  const stop = sourceStop(steps);
+  // A fence agent that answers shows that the region was running, whatever the operator had observed.
+  const wasRunning =
+    (stop?.kind ?? steps.find((one) => one.kind === 'SelfFence' && one.appliedAt)?.kind) === 'SelfFence';
+  const observed = wasRunning ? undefined : writesEndOf(region, now, declaredAt);
+  return { endedAt: observed ?? fromRfc3339(stop?.finishedAt), now, isLeft: true };
 }
 
 /** The objects and volumes that were restored. @param states the state of each PVC afterwards */

@@ -243,16 +243,23 @@ function fenceWarnings(
       `${sourceRegion} was fenced first, but no final capture was used: ${why}. Changes after ${recoveryPoint} exist only in ${sourceRegion}.`,
     ];
   }
-  const tried =
-    close?.startedAt === undefined
-      ? []
-      : [`${sourceRegion} could not be fenced first, so no final capture was taken: ${close.message}.`];
+  const agent = steps.find(({ kind }) => kind === 'SelfFence');
+  if (agent?.phase === 'Succeeded')
+    return [
+      `${sourceRegion} fenced itself through the bucket by ${agent.finishedAt}, before this execution started the application. Changes after ${recoveryPoint} exist only in ${sourceRegion}.`,
+    ];
+  const tried = [
+    ...(close?.startedAt
+      ? [`${sourceRegion} could not be fenced first, so no final capture was taken: ${close.message}.`]
+      : []),
+    ...(agent?.appliedAt ? [`${sourceRegion} has not confirmed its own fence: ${agent.message}.`] : []),
+  ];
   const isIncomplete = steps.some(({ phase, optional }) => phase !== 'Succeeded' && optional !== true);
   if (plan.move === undefined || isIncomplete) return [...tried, unfencedWarning(plan, source)];
   const permitted = plan.move.closable === true ? '' : ' and Antipode has the permission (bothWays=true)';
   return [
     ...tried,
-    `${plan.sourceRegion} will be fenced as soon as it is reachable${permitted}. Until then it may still serve clients. The DRScenario's Fenced condition and status.divergence show the overlap and the unreplicated changes.`,
+    `${plan.sourceRegion} will be fenced as soon as it is reachable${permitted}, or reads its order in the bucket. Until then it may still serve clients. The DRScenario's Fenced condition and status.divergence show the overlap and the unreplicated changes.`,
   ];
 }
 

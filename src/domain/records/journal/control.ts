@@ -89,7 +89,7 @@ function resetStep(step: StepStatus): StepStatus {
     id,
     kind,
     phase: 'Pending',
-    ...(['Close', 'Open', 'Demote', 'StartPromotion', 'Promote', 'Restore'].includes(kind) &&
+    ...(['Close', 'SelfFence', 'Open', 'Demote', 'StartPromotion', 'Promote', 'Restore'].includes(kind) &&
       definedFields({ startedAt })),
     ...(kind === 'DNS' && definedFields({ appliedAt })),
     ...definedFields({ needs, aside, objects, predicted }),

@@ -20,6 +20,10 @@ export const hasBegun = (steps: Steps, kind: StepKind): boolean =>
 export const hasSucceeded = (steps: Steps, kind: StepKind): boolean =>
   steps.some((step) => step.kind === kind && step.phase === 'Succeeded');
 
+/** The step that has stopped the application in its source, directly or through the bucket. */
+export const sourceStop = (steps: Steps): StepStatus | undefined =>
+  steps.find(({ kind, phase }) => (kind === 'Close' || kind === 'SelfFence') && phase === 'Succeeded');
+
 /** Whether the execution fences its source, and so must not vanish halfway. */
 export const fencesSource = (steps: Steps): boolean => has(steps, 'Close');
 
@@ -144,6 +148,8 @@ export function tooLateToCancel(status: DRExecutionStatus): string | undefined {
 export function describeCancellation({ plan, steps = [] }: DRExecutionStatus): string {
   if (plan?.move?.planned === true)
     return `rolls back to ${plan.sourceRegion}, unless the DNS cutover has started`;
+  if (plan !== undefined && hasBegun(steps, 'SelfFence') && !hasSucceeded(steps, 'Close'))
+    return `ends, and ${plan.sourceRegion} stays fenced if it has fenced itself`;
   if (plan === undefined || !hasBegun(steps, 'Close')) return 'ends';
   return hasStartedTarget(steps) || plan.move?.continues === true
     ? `ends, and ${plan.sourceRegion} stays fenced`

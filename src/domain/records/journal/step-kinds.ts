@@ -21,7 +21,7 @@ interface StepFacts {
   readonly isInevitable?: true;
 }
 
-const BEFORE_RESTORE: readonly StepKind[] = ['Suspend', 'Close', 'Capture', 'Open'];
+const BEFORE_RESTORE: readonly StepKind[] = ['Suspend', 'Close', 'Capture', 'SelfFence', 'Open'];
 
 /** Returns the listed dependencies and the steps that make both regions ready for a restore. */
 const listedNeeds: StepFacts['needs'] = ({ needs }, candidates) => {
@@ -47,7 +47,7 @@ export const STEP_KINDS: Readonly<Record<StepKind, StepFacts>> = {
   StartPromotion: {
     id: 'start-promotion/',
     doing: 'starting the promotion of',
-    needs: after('Prepare', 'Suspend', 'Close', 'Capture'),
+    needs: after('Prepare', 'Suspend', 'Close', 'Capture', 'SelfFence'),
   },
   Promote: { id: 'promote/', doing: 'promoting', needs: listedNeeds },
   Clone: { id: 'clone/', doing: 'testing the replica of', needs: after('Prepare') },
@@ -58,10 +58,15 @@ export const STEP_KINDS: Readonly<Record<StepKind, StepFacts>> = {
     doing: 'clearing leftover objects',
     needs: after('Prepare', 'Suspend', 'Close', 'Capture'),
   },
+  SelfFence: {
+    id: 'self-fence',
+    doing: 'waiting for the source region to fence itself',
+    needs: after('Prepare', 'Suspend', 'Close', 'Capture', 'Clear'),
+  },
   Open: {
     id: 'open',
     doing: 'unfencing the target region',
-    needs: after('Suspend', 'Close', 'Capture', 'Clear'),
+    needs: after('Suspend', 'Close', 'Capture', 'Clear', 'SelfFence'),
   },
   Withdraw: { id: 'withdraw', doing: 'rolling back: fencing the target region', needs: () => [] },
   Reopen: {

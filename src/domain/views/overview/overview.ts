@@ -29,6 +29,8 @@ export interface RegionLine {
   /** Healthy and total zones, such as `2/3`. */
   readonly zones?: string;
   readonly message?: string;
+  /** Why it could not fence itself if Antipode were cut off from it. */
+  readonly notSelfFencing?: string;
 }
 
 export interface ScenarioLine extends Assessment, Figures {
@@ -54,6 +56,11 @@ export function overviewOf(facts: OverviewFacts): Overview {
         name,
         verdict: status.verdict ?? 'Unknown',
         ...definedFields({ since: status.verdictSince, zones: status.zonesHealthy, message: status.message }),
+        ...definedFields({
+          notSelfFencing: status.conditions?.find(
+            (one) => one.type === 'SelfFencing' && one.status !== 'True',
+          )?.message,
+        }),
       }))
       .toSorted((a, b) => a.name.localeCompare(b.name)),
     scenarios: assessAll(facts).map(({ line }) => line),

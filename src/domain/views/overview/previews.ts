@@ -3,7 +3,9 @@
  * less than the operator, so they skip the rules for which they lack evidence: a client may miss a refusal, but must
  * never invent one. Pure.
  */
+
 import type { DRExecutionSpec } from '../../../api/v1alpha1/dr-execution.ts';
+import { findCondition } from '../../base/conditions.ts';
 import { counted, firstFew, firstLines } from '../../base/first-few.ts';
 import { formatBytes } from '../../base/progress.ts';
 import { formatDuration, type Millis, millis, seconds } from '../../base/time.ts';
@@ -141,7 +143,15 @@ export interface FailoverPreview {
   readonly source: 'Serves' | 'Lost' | 'Unknown' | 'Left';
   /** Set if Antipode has the permission to fence the source region. Otherwise the fence waits for it. */
   readonly closes?: true;
+  /** Set if the source's fence agent answers through the bucket. */
+  readonly selfFences?: true;
 }
+
+/** Completes a sentence about a source whose API server does not answer. */
+export const describeSelfFencing = (selfFences: boolean | undefined): string =>
+  selfFences === true
+    ? 'it fences itself: it answers through the bucket, and the failover waits up to a minute for that'
+    : 'it is fenced as soon as it is reachable, or reads its order in the bucket';
 
 /** @param recoveryPoint the name of a recovery point, or `latest` */
 export function previewFailover(facts: ScenarioFacts, recoveryPoint: string): FailoverPreview {
@@ -150,7 +160,15 @@ export function previewFailover(facts: ScenarioFacts, recoveryPoint: string): Fa
   const request = { kind: 'Failover', from, recoveryPoint } as const;
   const choice = pointFor(visibleFacts(facts, request));
   const closes = conditionOf(facts, 'Closable')?.status === 'True';
-  const common = { from, to, source: sourceOf(facts), ...(closes && { closes }) };
+  const selfFences =
+    closes && findCondition(facts.active?.status.conditions, 'SelfFencing')?.status === 'True';
+  const common = {
+    from,
+    to,
+    source: sourceOf(facts),
+    ...(closes && { closes }),
+    ...(selfFences && { selfFences }),
+  };
   if (choice.kind === 'none') return { ...common, noPoint: choice.message };
   const refusal = expectedRefusal(facts, request);
   if (refusal?.rule === 'MuchVanished') return { ...common, noPoint: refusal.message };

@@ -1,4 +1,5 @@
 /** Predicts what an operation on a region would achieve: which applications return, when, and why the others do not. Pure. */
+
 import type { KubeObject } from '../../../api/object.ts';
 import type { GroupSpec } from '../../../api/v1alpha1/dr-execution-group.ts';
 import {
@@ -39,6 +40,7 @@ import {
   predictData,
 } from '../overview/prediction.ts';
 import {
+  describeSelfFencing,
   gapWarnings,
   liveCopyWarnings,
   OF_NEWEST_POINT,
@@ -304,7 +306,7 @@ export function groupConsequence(request: GroupRequest, { regions, scenarios, no
     .owners.filter(({ status }) => findCondition(status.conditions, 'Closable')?.status !== 'True')
     .map(scenarioKeyOf);
   return unfenceable.length === 0
-    ? `${state}. If it answers, each application is fenced and captured first. Otherwise it will be fenced as soon as it is reachable`
+    ? `${state}. If it answers, each application is fenced and captured first. Otherwise ${describeSelfFencing(findCondition(source?.status.conditions, 'SelfFencing')?.status === 'True')}`
     : `${state}. It will NOT be fenced for ${firstFew(unfenceable, 5)} until Antipode has the permission: see their Closable condition. Both regions can then run them (split-brain risk)`;
 }
 

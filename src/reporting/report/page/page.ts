@@ -165,6 +165,7 @@ const STEP_LABELS: Readonly<Record<string, string>> = {
   Close: 'Fence the previous region',
   Capture: 'Capture the final recovery point',
   Clear: 'Remove leftover objects',
+  SelfFence: 'Fence the previous region through the bucket',
   Open: 'Unfence the target region',
   PrepareDemotion: 'Prepare the demotion of',
   Demote: 'Demote',
