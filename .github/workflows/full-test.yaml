@@ -54,6 +54,7 @@ jobs:
           - hooks
           - everyday-restores
           - live-failover
+          - cut-off
           - install
           - mover
           - one-cluster
