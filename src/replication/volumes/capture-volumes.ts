@@ -41,13 +41,7 @@ import {
   mustAbandon,
   type VolumeCapturePlan,
 } from './plan-capture.ts';
-import {
-  type PossibleGroup,
-  possibleGroups,
-  protectGroups,
-  readGroupSnapshots,
-  withGroupPurpose,
-} from './snapshot/groups.ts';
+import { possibleGroups, protectGroups, readGroupSnapshots, withGroupPurpose } from './snapshot/groups.ts';
 import { type RequestedSnapshots, requestAllSnapshots } from './snapshot/request-snapshots.ts';
 import {
   readSnapshotDetails,
@@ -75,7 +69,7 @@ export interface VolumeCapture {
 interface CaptureRun extends VolumeCapturePlan {
   /** When the current round started. */
   readonly since: Tick;
-  readonly possibleGroups: readonly PossibleGroup[];
+  readonly possibleGroups: RequestedSnapshots['groups'];
   /** The keys of the PVCs that get their snapshots after the databases' last round. */
   readonly files: ReadonlySet<string>;
   readonly requested: RequestedSnapshots;

@@ -116,7 +116,7 @@ test.each([
       restoreSize: '1Gi',
     };
   });
-  const groups = [{ namespace, name: 'all', members }];
+  const groups = [{ namespace, name: 'all', members, object: group }];
   const scope = { point: 'p', creator, regions: { source: region, recovery: undefined } };
   await retainContents(withGroupPurpose(taken, groups), scope, region, signal);
   await protectGroups(groups, scope, signal);

@@ -30,6 +30,7 @@ export interface RequestedGroup {
   /** Name of the VolumeGroupSnapshot. */
   readonly name: string;
   readonly members: readonly SnapshotRequest[];
+  readonly object: KubeObject;
 }
 
 /** A group is deleted as a whole, so it is temporary only if all its members are. */
@@ -49,23 +50,18 @@ export function withGroupPurpose(
   return [...taken].map((one) => (inputs.has(one.claim) ? { ...one, isMoverInput: true } : one));
 }
 
-/** A group snapshot that can be requested. */
-export interface PossibleGroup extends RequestedGroup {
-  readonly object: KubeObject;
-}
-
 /**
  * Creates a VolumeGroupSnapshot for each possible group. The caller snapshots the remaining PVCs individually.
  * @throws KubeError if a region is unreachable; code `AlreadyExists` if another capture uses this recovery point name
  */
 export async function requestGroupSnapshots(
-  possible: readonly PossibleGroup[],
+  possible: readonly RequestedGroup[],
   source: Cluster,
   signal: AbortSignal,
 ): Promise<readonly RequestedGroup[]> {
-  const created = await inParallel(possible, MAX_PARALLEL_REQUESTS, async ({ object, ...group }) => {
+  const created = await inParallel(possible, MAX_PARALLEL_REQUESTS, async (group) => {
     try {
-      await source.create(object, signal);
+      await source.create(group.object, signal);
       return [group];
     } catch (error) {
       if (!isRefusal(error)) throw error;
@@ -81,7 +77,7 @@ export async function possibleGroups(
   wanted: readonly SnapshotRequest[],
   context: GroupContext,
   signal: AbortSignal,
-): Promise<readonly PossibleGroup[]> {
+): Promise<readonly RequestedGroup[]> {
   const { source, recovery } = context.regions;
   const classes = await listOf(source, GROUP_CLASS, {}, signal);
   if (classes.length === 0) return [];
@@ -106,7 +102,7 @@ async function possibleGroup(
   classes: readonly KubeObject[],
   { point, creator, regions: { source } }: GroupContext,
   signal: AbortSignal,
-): Promise<PossibleGroup | undefined> {
+): Promise<RequestedGroup | undefined> {
   const [first] = members;
   const groupClass = first && classesOf(first.driver, classes).standard;
   const namespace = first?.claim.metadata.namespace;

@@ -10,12 +10,7 @@ import type { Log } from '../../../system/runtime/log.ts';
 import type { DatabaseCapture } from '../../databases/database-capture.ts';
 import { removeGroups } from '../clean/remove-snapshots.ts';
 import type { DriverKnowledge } from './driver-knowledge.ts';
-import {
-  type PossibleGroup,
-  type RequestedGroup,
-  readGroupSnapshots,
-  requestGroupSnapshots,
-} from './groups.ts';
+import { type RequestedGroup, readGroupSnapshots, requestGroupSnapshots } from './groups.ts';
 import { readSnapshots, requestSnapshots, type SnapshotRequest, type SnapshotScope } from './snapshots.ts';
 import { waitForSnapshots } from './wait-for-snapshots.ts';
 
@@ -39,7 +34,7 @@ export interface SnapshotsRequest extends SnapshotScope {
   readonly clock: Pick<Clock, 'tick' | 'sleep'>;
   readonly log: Log;
   /** Those whose members are all wanted are requested. */
-  readonly possibleGroups: readonly PossibleGroup[];
+  readonly possibleGroups: readonly RequestedGroup[];
   readonly databases?: Pick<DatabaseCapture, 'isLocked' | 'unlock'>;
 }
 
