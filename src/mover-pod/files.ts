@@ -26,6 +26,12 @@ export const joined = (root: string, path: Buffer): Buffer => Buffer.concat([Buf
 export const hasCode = (error: unknown, ...codes: readonly string[]): boolean =>
   error instanceof Error && 'code' in error && codes.includes(String(error.code));
 
+/** Node's types lack it. Its memory is aligned to pages, which direct I/O needs and no Buffer is. */
+declare const WebAssembly: { Memory: new (pages: { initial: number }) => { buffer: ArrayBuffer } };
+
+export const alignedBuffer = (bytes: number): Buffer =>
+  Buffer.from(new WebAssembly.Memory({ initial: Math.ceil(bytes / 2 ** 16) }).buffer);
+
 export interface Volume {
   readonly root: string;
   /** Paths, without a leading slash, that belong to the storage or are excluded. They are neither copied nor deleted. */

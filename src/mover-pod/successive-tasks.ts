@@ -5,6 +5,7 @@ import { createInterface } from 'node:readline';
 import { numberAt, textAt } from '../api/fields.ts';
 import { failure, type MoverResult, PATHS, volumeMountOf } from '../domain/data/mover/task.ts';
 import { type LastResult, type NumberedTask, serveTasks, TICK } from '../domain/data/mover/waiting.ts';
+import { checkDisk } from './disk-check.ts';
 import { ifAccessible } from './files.ts';
 import type { MoverContext } from './restic.ts';
 import { runTask } from './run-task.ts';
@@ -72,9 +73,11 @@ async function runAndClear(task: NumberedTask, context: MoverContext): Promise<M
   const volume = volumeMountOf(numberAt(task, 'volumeIndex'));
   const scratch = join(PATHS.scratch, volume);
   mkdirSync(join(context.directory, scratch), { recursive: true });
+  const isCopy = textAt(task, 'operation', 'kind')?.startsWith('Backup') === true;
+  // With a fingerprint, a fill may only walk the volume.
+  if (!isCopy && textAt(task, 'operation', 'fingerprint')) checkDisk(join(context.directory, volume));
   const result = await runTask(context, task, { volume, scratch });
-  const kept = textAt(task, 'operation', 'kind')?.startsWith('Backup') === true ? 'snapshots' : 'index';
-  removeExcept(join(context.directory, scratch), ['cache', '*', kept]);
+  removeExcept(join(context.directory, scratch), ['cache', '*', isCopy ? 'snapshots' : 'index']);
   return result;
 }
 

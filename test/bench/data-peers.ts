@@ -1,8 +1,8 @@
 /** The mover, VolSync and Velero's data mover on the same CSI storage, which is instant or as slow as a cloud's. */
-import { waitFor } from '../../hack/harness/wait.ts';
 import { bashWithLibrary } from '../../hack/kind/bash.ts';
 import type { Faults } from '../../hack/lab/csi-driver/faults.ts';
 import type { Cluster, Clusters } from '../../hack/lab/types.ts';
+import { untilSourceIs } from '../kind/site.ts';
 import { median, onNode, remove, requestedCycles, secondsOf, untilFirstCopy } from './data-cycle.ts';
 import { type Load, volumeOn } from './data-volume.ts';
 import type { Figure } from './figures.ts';
@@ -35,12 +35,6 @@ export async function setHabits({ source, recovery }: Clusters, habits: Faults):
     await onNode(name, `sh -ec '${script}' '${JSON.stringify(habits)}'`);
 }
 
-/** A pre-filled volume that is still attached would save the failover an attachment. */
-const untilDetached = (region: Cluster): Promise<unknown> =>
-  waitFor({ what: `no attachment in ${region.name}`, seconds: 600, every: 1000 }, async () =>
-    (await region.kubectl(['get', 'volumeattachments', '-o', 'name'])) === '' ? true : undefined,
-  );
-
 /** In seconds. */
 type Times = Readonly<Record<'cycle' | 'refresh' | 'failover', number>>;
 
@@ -59,7 +53,6 @@ async function measureVolume(
   await setHabits(clusters, { ...STORAGES[storage].habits, ...(count === 0 && { readyAfter: 0 }) });
   const { cycles, refreshes } = await requestedCycles(clusters, volume, load, count);
   const checksum = await volume.checksum(source);
-  if (load.method === 'Mover') await untilDetached(recovery);
   const failover = await secondsOf(volume.failOver);
   console.log(load.name, { cycles, refreshes, failover });
   if ((await volume.checksum(recovery)) !== checksum) throw new Error(`${load.name}: the failover lost data`);
@@ -109,5 +102,65 @@ export async function compareMethods(
         { what: `  mover / ${peer}`, value: mover[time] / times[time], unit: 'x', limit: 1 },
       ]),
     ]),
+  ];
+}
+
+/**
+ * Failovers from a region that is down, so that no final capture adds to them. The methods take turns.
+ * It leaves the source region killed.
+ */
+export async function compareCloudFailovers(
+  clusters: Clusters,
+  size: Pick<Load, 'files' | 'fileBytes'>,
+): Promise<Figure[]> {
+  const { source, recovery } = clusters;
+  if ((await recovery.kubectl(['get', 'nodes', '-o', 'name'])).trim().split('\n').length < 2)
+    throw new Error('this needs two nodes in the zone: remove the clusters, and set REGIONS_STRICT=true');
+  await Promise.all([source, recovery].map(attachVolumes));
+  await setHabits(clusters, {});
+  const loads = [1, 2, 3].flatMap((round) =>
+    (['Mover', 'VolSync'] as const).map(
+      (method): Load => ({
+        ...size,
+        name: `${method.toLowerCase()}-down-${round}`,
+        method,
+        storageClass: 'csi-lab',
+        rpo: '3h',
+      }),
+    ),
+  );
+  const volumes = loads.map((load) => ({
+    load,
+    volume: volumeOn(clusters, load),
+    checksum: '',
+    seconds: Number.NaN,
+  }));
+  for (const { load, volume } of volumes) {
+    await volume.create();
+    await volume.protect();
+    await untilFirstCopy(volume, load);
+  }
+  for (const one of volumes) {
+    await requestedCycles(clusters, one.volume, one.load, 1);
+    one.checksum = await one.volume.checksum(source);
+  }
+  // The driver would also delay the existing snapshots, from which VolSync fails over.
+  await setHabits(clusters, { ...STORAGES.cloud.habits, readyAfter: 0 });
+  await source.kill();
+  await untilSourceIs(clusters, 'Failed');
+  for (const one of volumes) {
+    const { load, volume, checksum } = one;
+    one.seconds = await secondsOf(volume.failOver);
+    console.log(load.name, { failover: one.seconds });
+    if ((await volume.checksum(recovery)) !== checksum)
+      throw new Error(`${load.name}: the failover lost data`);
+  }
+  const medianOf = (method: Load['method']): number =>
+    median(volumes.filter(({ load }) => load.method === method).map(({ seconds }) => seconds));
+  const [mover, volSync] = [medianOf('Mover'), medianOf('VolSync')];
+  return [
+    { what: 'cloud storage, two nodes, mover: failover', value: mover, unit: 's' },
+    { what: '  VolSync', value: volSync, unit: 's' },
+    { what: '  mover / VolSync', value: mover / volSync, unit: 'x', limit: 0.5 },
   ];
 }

@@ -1,6 +1,6 @@
 /**
  * `make bench NAME=data [ARGS="live peers"]`: volume data with real Pods on kind. Without ARGS all parts
- * run. It ends with 1 when a figure is over its limit. README.md has the method.
+ * but `failover-cloud` run. It ends with 1 when a figure is over its limit. README.md has the method.
  */
 import { bundle } from '../../hack/bundle.ts';
 import { bash } from '../../hack/kind/bash.ts';
@@ -15,7 +15,7 @@ import {
   measureSwitchover,
   withoutWaiting,
 } from './data-fixed-costs.ts';
-import { compareMethods, type Storage } from './data-peers.ts';
+import { compareCloudFailovers, compareMethods, type Storage } from './data-peers.ts';
 import { measurePruning } from './data-pruning.ts';
 import { measureCloudRpos } from './data-rpo.ts';
 import { type Figure, print, withinLimits } from './figures.ts';
@@ -212,9 +212,16 @@ const PARTS: Readonly<Record<string, () => Promise<readonly Figure[]>>> = {
   // These change the CSI driver, so they run last.
   'rpo-cloud': async () => measureCloudRpos((await prepared()).clusters, GB),
   'peers-cloud': () => peers('cloud'),
+  'failover-cloud': async () => {
+    const on = await prepared();
+    await install('VolSync', on);
+    return compareCloudFailovers(on.clusters, GB);
+  },
 };
 
-const names = process.argv.length > 2 ? process.argv.slice(2) : Object.keys(PARTS);
+// It needs clusters of its own, with two nodes each.
+const usual = Object.keys(PARTS).filter((name) => name !== 'failover-cloud');
+const names = process.argv.length > 2 ? process.argv.slice(2) : usual;
 const parts = Object.entries(PARTS).flatMap(([name, part]) => (names.includes(name) ? part : []));
 if (parts.length < names.length) throw new Error(`ARGS: choose from ${Object.keys(PARTS).join(', ')}`);
 try {

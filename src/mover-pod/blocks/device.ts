@@ -3,10 +3,7 @@ import { constants, writeSync } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
 import { BLOCK, MAX_DEVICE_BYTES, type Range } from '../../domain/data/mover/block-image.ts';
 import { type DiskFormat, formatOf, HEAD_BLOCKS } from '../../domain/data/mover/disk-format.ts';
-import { hasCode } from '../files.ts';
-
-/** Node's types lack it. Its memory is aligned to pages, which direct I/O needs and no Buffer is. */
-declare const WebAssembly: { Memory: new (pages: { initial: number }) => { buffer: ArrayBuffer } };
+import { alignedBuffer, hasCode } from '../files.ts';
 
 const READ_BLOCKS = 512;
 /** The size of Node's thread pool in the image is 32. */
@@ -42,9 +39,7 @@ export class Device {
       if (hasCode(error, 'EINVAL')) return open(path, 'r');
       throw error;
     });
-    const memory = Buffer.from(
-      new WebAssembly.Memory({ initial: (READS_AHEAD * ZEROS.length) / 2 ** 16 }).buffer,
-    );
+    const memory = alignedBuffer(READS_AHEAD * ZEROS.length);
     return new Device(
       reader,
       mode === 'write' ? await open(path, 'r+') : undefined,

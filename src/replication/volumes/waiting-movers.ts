@@ -18,6 +18,7 @@ export interface WaitingPod {
   readonly started: Promise<void>;
   readonly hasEnded: boolean;
   end(): void;
+  giveWay(): void;
   keepFor(limit: Millis): void;
   send(
     task: MoverTask & { readonly taskId: number },
@@ -56,27 +57,32 @@ export interface Filler {
   hasRefreshed: boolean;
 }
 
+/** A holder keeps a disk attached during its hand-over. `place` names the staging PVC and the node. */
+type Entry = Reader | Filler | { readonly kind: 'Holder'; readonly pod: WaitingPod; readonly place: string };
+
 interface Owner {
   readonly region: { readonly name: string };
   readonly creator: PointOwner;
+  /** The movers of a lane are listed and paused apart from the scenario's others. */
+  readonly lane?: string | undefined;
 }
 
 export interface WaitingMovers {
   /** Those of one scenario in one region that still take tasks. */
-  of(owner: Owner): readonly (Reader | Filler)[];
+  of(owner: Owner): readonly Entry[];
   hasRoom(owner: Owner, occasion: Occasion, maxPods: number): boolean;
-  add(owner: Owner, entry: Reader | Filler): void;
+  add(owner: Owner, entry: Entry): void;
   /** The scenario gets no new ones in the region for a while. */
   pause(owner: Owner): void;
 }
 
 const PAUSE = minutes(10);
 
-const keyOf = ({ region, creator: { owner } }: Owner): string =>
-  `${region.name} ${owner.namespace}/${owner.name}`;
+const keyOf = ({ region, creator: { owner }, lane = '' }: Owner): string =>
+  `${region.name} ${owner.namespace}/${owner.name} ${lane}`;
 
 export function createWaitingMovers(clock: { tick(): Tick }, process: AbortSignal): WaitingMovers {
-  const entries = new Map<Reader | Filler, { readonly key: string; readonly region: string }>();
+  const entries = new Map<Entry, { readonly key: string; readonly region: string }>();
   const pausedAt = new Map<string, Tick>();
   const pause = (owner: Owner): void => void pausedAt.set(keyOf(owner), clock.tick());
   return {
@@ -88,9 +94,11 @@ export function createWaitingMovers(clock: { tick(): Tick }, process: AbortSigna
       const { length } = [...entries.values()].filter(({ region }) => region === owner.region.name);
       return !pausedAt.has(keyOf(owner)) && length < maxWaitingPods(occasion, maxPods);
     },
-    add: ({ region, creator }, entry) => {
-      entries.set(entry, { key: keyOf({ region, creator }), region: region.name });
-      void entry.pod.tend(process, () => pause({ region, creator })).finally(() => entries.delete(entry));
+    add: ({ region, creator, lane }, entry) => {
+      entries.set(entry, { key: keyOf({ region, creator, lane }), region: region.name });
+      void entry.pod
+        .tend(process, () => pause({ region, creator, lane }))
+        .finally(() => entries.delete(entry));
     },
   };
 }

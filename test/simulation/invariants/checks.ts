@@ -67,6 +67,7 @@ export const CHECKS = {
   'needless-lock': 'Production comes first',
   'log-stays': 'Production comes first',
   'mover-lingers': 'Production comes first',
+  'attached-again': 'Production comes first',
   'split-brain': 'One region runs an application',
   'fence-outdated': 'One region runs an application',
   'fence-needs-store': 'One region runs an application',

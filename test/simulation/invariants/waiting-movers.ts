@@ -9,7 +9,16 @@ import type { Surroundings } from '../world/surroundings.ts';
 import type { Stopwatch } from './stopwatch.ts';
 
 /** What the manual promises, and the half minute in which a mover notices that its operator is gone. */
-const LIMIT_SECONDS = { unused: 310 + 30, inTheWay: 40 + 30 };
+const LIMIT_SECONDS = { unused: 310 + 30, holding: 60 + 30, attached: 3910 + 30, inTheWay: 40 + 30 };
+
+/** It passes the attachment of a pre-filled disk on to an application. */
+export const isHolder = ({ metadata }: Pod): boolean => metadata.name.startsWith('holder-');
+
+function idleLimit(region: ModelCluster, pod: Pod): number {
+  if (isHolder(pod)) return LIMIT_SECONDS.holding;
+  const isFiller = pod.metadata.labels?.['antipode.dev/purpose'] === 'staging';
+  return isFiller && region.storageType === 'cloud' ? LIMIT_SECONDS.attached : LIMIT_SECONDS.unused;
+}
 
 export class WaitingMovers {
   readonly #world: Surroundings;
@@ -65,7 +74,7 @@ export class WaitingMovers {
       const [idle, hindrance] = [(world.now - since) / 1000, this.#hindrance(region, pod)];
       world.judge(
         'mover-lingers',
-        (idle > LIMIT_SECONDS.unused && `${name} in ${region.name} has had no task for ${idle} s`) ||
+        (idle > idleLimit(region, pod) && `${name} in ${region.name} has had no task for ${idle} s`) ||
           (hindrance !== undefined &&
             stopwatch.secondsOf(`waiting ${uid}`) > LIMIT_SECONDS.inTheWay &&
             `${name} in ${region.name} still waits ${hindrance}`),
@@ -73,7 +82,8 @@ export class WaitingMovers {
     }
   }
 
-  #hindrance({ api, name }: ModelCluster, pod: Pod): string | undefined {
+  #hindrance(region: ModelCluster, pod: Pod): string | undefined {
+    const { api, name } = region;
     if (
       this.#world.operators.every(({ isStopped }) => isStopped) ||
       this.#world.faults.has(`partition ${name}`)
@@ -81,6 +91,14 @@ export class WaitingMovers {
       return 'without an operator';
     if (at(api.get('Node', '', pod.spec.nodeName ?? ''), 'spec', 'unschedulable') === true)
       return 'on a cordoned node';
+    const disks = csiVolumesOf(api, pod).map(diskIdOf);
+    const isUser = (other: Pod): boolean =>
+      other.metadata.namespace !== MOVER_NAMESPACE &&
+      csiVolumesOf(api, other).some((one) => disks.includes(diskIdOf(one)));
+    if (isHolder(pod) && region.runningPods().some(isUser)) return 'beside the application';
+    const attached = api.all('VolumeAttachment').filter(({ spec }) => spec.nodeName === pod.spec.nodeName);
+    if (idleLimit(region, pod) === LIMIT_SECONDS.attached && attached.length >= region.volumesPerNode)
+      return 'on a node without a free attachment';
     const claimed = api
       .all('PersistentVolume')
       .filter(({ metadata, spec: { claimRef } }) => {
@@ -92,8 +110,6 @@ export class WaitingMovers {
         );
       })
       .map(diskIdOf);
-    return csiVolumesOf(api, pod).every((volume) => claimed.includes(diskIdOf(volume)))
-      ? undefined
-      : 'with the volume of a deleted PVC';
+    return disks.every((disk) => claimed.includes(disk)) ? undefined : 'with the volume of a deleted PVC';
   }
 }

@@ -3,6 +3,7 @@ import { textAt } from '../../../src/api/fields.ts';
 import type { Outcome } from '../actions/action.ts';
 import { APPLICATION_ACTIONS, deployApplication } from '../actions/applications.ts';
 import { ACTIONS } from '../actions/catalogue.ts';
+import { expectAttachedStart } from '../invariants/attached-start.ts';
 import { readHistory, usablePoints } from '../invariants/history.ts';
 import { expectNoLeaks } from '../invariants/leaks.ts';
 import { monitor } from '../invariants/monitor.ts';
@@ -14,6 +15,7 @@ import {
   expectOnlyLogs,
   expectRpo,
 } from '../invariants/slow-snapshots.ts';
+import { isHolder } from '../invariants/waiting-movers.ts';
 import { NotModelled } from '../kernel/scheduler.ts';
 import { Refusal } from '../kubernetes/objects.ts';
 import { ADD_ON, hasAddOn, installAddOn } from '../world/add-on.ts';
@@ -21,7 +23,7 @@ import { installDuties } from '../world/add-on-duties.ts';
 import { TEAM_OF } from '../world/applications.ts';
 import { PRIMARY } from '../world/database.ts';
 import { WRITE_FAULTS } from '../world/faults.ts';
-import { ADMIN_NAMESPACE, addOnScenarioSpec, install } from '../world/installation.ts';
+import { ADMIN_NAMESPACE, addOnScenarioSpec, install, MOVER_NAMESPACE } from '../world/installation.ts';
 import { narrate } from '../world/narration.ts';
 import { type Execution, executions, scenarios, unfinished } from '../world/resources.ts';
 import { runsWhole } from '../world/truth.ts';
@@ -91,6 +93,16 @@ const DIRECTIVES: Readonly<Record<string, Directive>> = {
       (movers.size === 0 || isHeld) && 'no mover has left with its application',
     );
   },
+  /** Waits until a mover holds a disk for an application in the second region, and cordons its node. */
+  'cordon-holder': async (world) => {
+    const { api } = world.regions[1];
+    const holder = () => api.all('Pod', MOVER_NAMESPACE).find(isHolder);
+    await world.until(100, () => holder() !== undefined, 0.05);
+    const node = api.get('Node', '', holder()?.spec.nodeName ?? '');
+    if (node === undefined) throw new Error('"cordon-holder" did not happen: adapt the steps');
+    api.patch(node, { spec: { unschedulable: true } });
+  },
+  'expect-attached-start': expectAttachedStart,
   'expect-only-logs': expectOnlyLogs,
   'expect-only-busy-folders': expectOnlyBusyFolders,
   'expect-no-logs': expectNoLogs,

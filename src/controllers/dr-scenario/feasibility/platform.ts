@@ -1,6 +1,6 @@
 /** Compares what a recovery point needs from the platform, and adds to it, with what both regions run. */
 
-import { textAt } from '../../../api/fields.ts';
+import { arrayAt, textAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey, parseRefKey, refKey, refOf } from '../../../api/object.ts';
 import type { PlatformStatus } from '../../../api/v1alpha1/dr-scenario-region.ts';
 import { OPERATOR_STATUS_TIMEOUT } from '../../../domain/data/operators/operator-managed.ts';
@@ -319,7 +319,7 @@ async function checkAddOn(own: readonly KubeObject[], source: Platform, check: P
 
 /**
  * Finds the PVCs whose volumes the recovery region attaches to nodes, for the predicted RTO.
- * A volume of the mover is attached twice: for its check, and for the application. @throws KubeError
+ * A volume of the mover is attached for its check, and again for the application unless a mover holds it. @throws KubeError
  */
 export async function countAttachments(
   point: OpenPoint,
@@ -338,7 +338,9 @@ export async function countAttachments(
       const found = claim && storageClassFor(claim, classes, region.name);
       const name = found?.kind === 'class' ? textAt(found.object, 'provisioner') : undefined;
       const driver = drivers.find(({ metadata }) => metadata.name === name);
-      return attachesVolumes(driver) ? [[key, restic === undefined ? 1 : 2]] : [];
+      const isHeld =
+        restic?.blocks === undefined && arrayAt(claim, 'spec', 'accessModes').join() === 'ReadWriteOnce';
+      return attachesVolumes(driver) ? [[key, restic === undefined || isHeld ? 1 : 2]] : [];
     }),
   );
 }

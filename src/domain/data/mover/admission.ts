@@ -81,13 +81,21 @@ function nodeShares(demand: MoverDemand, nodes: readonly KubeObject[], capacity:
   ];
 }
 
-function freeAttachments(node: KubeObject, driver: string | undefined, { csiNodes }: RegionCapacity): number {
+type Driver = string | undefined;
+
+/** Preemption does not detach a disk at once, so idle movers leave a part of a node's attachments to applications. */
+export const isCrowdedNode = (name: string | undefined, driver: Driver, capacity: RegionCapacity): boolean =>
+  capacity.nodes.some(
+    (node) => node.metadata.name === name && freeAttachments(node, driver, capacity, PART) < 0,
+  );
+
+function freeAttachments(node: KubeObject, driver: Driver, { csiNodes }: RegionCapacity, spared = 0): number {
   const csiNode = csiNodes.find(({ metadata }) => metadata.name === node.metadata.name);
   const entry = arrayAt(csiNode, 'spec', 'drivers').find((each) => textAt(each, 'name') === driver);
   const attached = arrayAt(node, 'status', 'volumesAttached').filter((each) =>
     textAt(each, 'name')?.startsWith(`kubernetes.io/csi/${driver}^`),
   );
-  return (numberAt(entry, 'allocatable', 'count') ?? Infinity) - attached.length;
+  return (numberAt(entry, 'allocatable', 'count') ?? Infinity) * (1 - spared) - attached.length;
 }
 
 function poolShares(demand: MoverDemand, nodes: readonly KubeObject[], capacity: RegionCapacity): Share[] {

@@ -228,6 +228,19 @@ test.each([
 );
 
 test.each([
+  ['a refresh with changes', 'old', 'Refresh', 'DeletePod'],
+  ['a refresh without any', 'new', 'Refresh', 'ReportFilled'],
+  ['a failover', 'new', 'HandOver', 'StartPod'],
+] as const)(
+  'a waiting Pod that is over an hour old is replaced only for a refresh task: %s',
+  (_what, holds, purpose, kind) => {
+    const waiting = object({ annotations: { [STARTED_ANNOTATION]: ago(61) } });
+
+    expect(nextAction({ ...idle({ [HOLDS]: holds }), waiting }, goalFor(purpose), NOW).kind).toBe(kind);
+  },
+);
+
+test.each([
   ['the task that the journal awaits', 2, { [FILLING]: 'new' }, false],
   ['an earlier task, because the next never arrived', 1, { [FILLING]: 'new' }, true],
   ['a task that is recorded', 2, {}, true],

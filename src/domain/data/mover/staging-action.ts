@@ -16,6 +16,7 @@ import {
   isFilled,
   OLDER_DATA_ANNOTATION,
 } from './fill-journal.ts';
+import { startOfTask } from './pod.ts';
 import { heldContent, predatesLoss, wouldBeDestroyed } from './set-aside.ts';
 import type { BusyState, HandOverStage, IdleState, StagingState } from './staging-state.ts';
 import type { MoverResult } from './task.ts';
@@ -27,6 +28,7 @@ import {
   sameContentPatch,
   sliceToReread,
 } from './volume-evidence.ts';
+import { LIFETIME } from './waiting.ts';
 
 export interface StagingGoal
   extends FillGoal,
@@ -100,7 +102,7 @@ export function nextAction(state: StagingState, goal: StagingGoal, now: Instant)
   const action = towardsGoal(state, goal, now);
   const safe = goal.isSetAside ? forSetAside(action, goal) : reused(guarded(action, goal, now), goal);
   return 'waiting' in state && state.waiting !== undefined
-    ? besideWaiting(safe, { pod: state.waiting, staged: state.staged })
+    ? besideWaiting(safe, { pod: state.waiting, staged: state.staged }, goal, now)
     : safe;
 }
 
@@ -116,8 +118,10 @@ function reused(action: StagingAction, { purpose }: StagingGoal): StagingAction 
 }
 
 /** A waiting Pod can write to the volume, so it is gone before the volume gets any other use. */
-function besideWaiting(action: StagingAction, held: Pod): StagingAction {
-  if (action.kind === 'StartPod') return { ...action, waiting: held.pod };
+function besideWaiting(action: StagingAction, held: Pod, goal: StagingGoal, now: Instant): StagingAction {
+  // An old Pod goes only when its successor follows, so that a cloud disk stays attached between refreshes.
+  const isOld = goal.purpose === 'Refresh' && elapsed(startOfTask(held.pod) ?? now, now) > LIFETIME;
+  if (action.kind === 'StartPod' && !isOld) return { ...action, waiting: held.pod };
   return action.kind === 'AdoptSnapshot' || action.kind === 'ReportFilled'
     ? action
     : { ...held, kind: 'DeletePod', message: 'stopping its waiting mover Pod' };

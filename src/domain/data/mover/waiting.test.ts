@@ -30,6 +30,18 @@ test.each([
   expect(waitFor({ kind: 'Move' }, volume, driver)).toBe(forMove);
 });
 
+test('only a cloud disk stays attached for a failover, and is held in its hand-over', () => {
+  const disk = (accessModes = ['ReadWriteOnce']) => object({ accessModes, csi: {} });
+  const waits = (volume: KubeObject, driverSpec: object) =>
+    ([{ kind: 'Copies', rpo: minutes(600), isStandby: true }, { kind: 'Hold' }] as const).map((occasion) =>
+      waitFor(occasion, volume, object(driverSpec)),
+    );
+
+  expect(waits(disk(), {})).toEqual([minutes(65), seconds(50)]);
+  expect(waits(disk(), { attachRequired: false })).toEqual([undefined, undefined]);
+  expect(waits(disk(['ReadWriteOncePod']), {})).toEqual([undefined, undefined]);
+});
+
 const read = (name: string, { namespace = 'shop', nodeName = 'a', mayShare = true } = {}) => ({
   claim: object({}, { namespace }),
   volume: object({}, { name }),

@@ -3,15 +3,24 @@
  */
 
 import { z } from 'zod';
-import { arrayAt, at, parseJson, textAt } from '../../../api/fields.ts';
+import { arrayAt, at, type Fields, fieldsAt, parseJson, pick, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { type Millis, minutes, seconds } from '../../base/time.ts';
+import type { Labels } from '../../objects/labels.ts';
+import { HOST_LABEL } from '../../objects/nodes.ts';
+import { folderOf } from '../volumes/folders.ts';
+import { PREFERRED } from '../volumes/scheduling.ts';
 import { type PodRequest, type SeLinuxSettings, seLinuxBeside } from './pod.ts';
 import { failure, type MoverResult, moverProgress, moverResult } from './task.ts';
 
-/** Why another task is expected. `Lock`: within one capture, while the application's writes wait for it. */
-export type Occasion =
-  { readonly kind: 'Move' | 'Lock' } | { readonly kind: 'Copies'; readonly rpo: Millis | undefined };
+/**
+ * Why a mover waits. `Lock`: for a task within one capture, while the application's writes wait for it. `Hold`: only to
+ * keep a disk attached. `isStandby`: the volume is pre-filled, so a failover would have to attach it.
+ */
+export type Occasion = { readonly isStandby?: boolean } & (
+  | { readonly kind: 'Move' | 'Lock' | 'Hold' }
+  | { readonly kind: 'Copies'; readonly rpo: Millis | undefined }
+);
 
 const FREQUENT_RPO = minutes(2);
 /** On busy nodes, captures are further apart than the RPO. Replacing the movers each time would add to that load. */
@@ -19,9 +28,16 @@ const COPIES_WAIT = minutes(5);
 const SINGLE_WAIT = minutes(2);
 /** In a move, a mover outlasts the application's Pod, so its attachment could keep the volume from other nodes. */
 const ATTACHED_MOVE_WAIT = seconds(30);
+/** Even an unchanged volume is compared every hour. */
+const STANDBY_WAIT = minutes(65);
+/** From the end of the volume's check. A Pod that starts later is waiting for something else too. */
+export const HOLD_WAIT = seconds(50);
+/** A new Pod shows that the volume can still be mounted. */
+export const LIFETIME = minutes(60);
 
-/** @returns undefined if no mover waits on this occasion, whatever its volume */
+/** @returns undefined if no further task is soon enough to wait for */
 export function longestWait(occasion: Occasion): Millis | undefined {
+  if (occasion.kind === 'Hold') return undefined;
   if (occasion.kind !== 'Copies') return SINGLE_WAIT;
   const { rpo } = occasion;
   return rpo !== undefined && rpo <= FREQUENT_RPO ? COPIES_WAIT : undefined;
@@ -40,13 +56,27 @@ export function waitFor(
   // The caches of a lasting mount could hide what other nodes have written.
   if (arrayAt(volume, 'spec', 'accessModes').some((mode) => mode !== 'ReadWriteOnce')) return undefined;
   if (!has('csi')) return has('hostPath') || has('local') ? longestWait(occasion) : undefined;
-  const isAttached = at(driver, 'spec', 'attachRequired') !== false;
-  return isAttached && occasion.kind === 'Move' ? ATTACHED_MOVE_WAIT : longestWait(occasion);
+  if (at(driver, 'spec', 'attachRequired') === false) return longestWait(occasion);
+  // The alias of a folder would look like another volume in the same one.
+  if (occasion.kind === 'Hold') return folderOf(volume) === undefined ? HOLD_WAIT : undefined;
+  if (occasion.isStandby === true) return STANDBY_WAIT;
+  return occasion.kind === 'Move' ? ATTACHED_MOVE_WAIT : longestWait(occasion);
 }
 
-/** In one region. Frequent copies leave room for a move. */
-export const maxWaitingPods = ({ kind }: Occasion, maxPods: number): number =>
-  maxPods * (kind === 'Copies' ? 16 : 24);
+/** In one region. Rare copies leave room for frequent ones, and those for a move. */
+export const maxWaitingPods = (occasion: Occasion, maxPods: number): number =>
+  maxPods * (occasion.kind === 'Copies' ? (longestWait(occasion) === undefined ? 8 : 16) : 24);
+
+/**
+ * Places a Pod beside `neighbour`, and draws the application's next Pod there without changing it: the scheduler also
+ * counts the preferences of a node's Pods for a new one. With the lowest weight, that Pod's own affinities win.
+ */
+export function attracting(neighbour: KubeObject, namespace: string, matchLabels?: Labels): Fields {
+  const term = { topologyKey: HOST_LABEL, namespaces: [namespace], labelSelector: { matchLabels } };
+  const affinity = { podAffinity: { [PREFERRED]: [{ weight: 1, podAffinityTerm: term }] } };
+  const place = pick(fieldsAt(neighbour, 'spec'), ['nodeName', 'tolerations']);
+  return { ...place, ...(matchLabels && { affinity }) };
+}
 
 /** A volume that is read beside the Pod that uses it. */
 export interface ReadVolume {

@@ -162,3 +162,25 @@ test("a transform of an operator's resource changes the constraints of its recor
   expect(after({})).toEqual(ANY);
   expect(after({ nodeSelector: { [ZONE]: 'a' } })).toEqual(['a1', 'a2']);
 });
+
+const withLabels = (labels: Record<string, string>, { object, pods }: ReturnType<typeof owner>): Owner => ({
+  object,
+  pods: pods.map((group) => ({ ...group, labels })),
+});
+
+test.for<[string, Owner, object | undefined]>([
+  [
+    'a Pod of a ReplicaSet',
+    withLabels({ app: 'p', 'pod-template-hash': 'a' }, owner('p', ['a1:p-1'])),
+    { app: 'p' },
+  ],
+  [
+    'a replica of a StatefulSet',
+    withLabels({ app: 'p', 'controller-revision-hash': 'a' }, owner('p', ['a1:p-0', 'a2:p-1'])),
+    { app: 'p', 'apps.kubernetes.io/pod-index': '1' },
+  ],
+  ["an operator's Pods that look alike", owner('p', ['a1:p-0', 'a2:p-1']), undefined],
+  ['a Pod without labels', withLabels({}, owner('p', ['a1:p-1'])), undefined],
+])('the labels that single out the next Pod of a PVC: %s', ([, one, labels]) => {
+  expect(workloadsOf([one], new Map())('shop/p-1').labels).toEqual(labels);
+});

@@ -1,6 +1,6 @@
 /** Derives from a point's Pods which nodes a PVC's volume must suit, and how it is tied to other volumes. Pure. */
 
-import { arrayAt, type Fields, fieldsAt, textAt } from '../../../api/fields.ts';
+import { arrayAt, type Fields, fieldsAt, omit, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { indexBy } from '../../base/alike.ts';
 import { reachable } from '../../graph/ordering/topology.ts';
@@ -149,6 +149,21 @@ function observed(pod: Pod, other: Pod, hasSeveralZones: boolean): readonly Rule
   }));
 }
 
+/** A controller adds these. They differ between the regions, and the first shows that it is a StatefulSet. */
+const HASHES = ['controller-revision-hash', 'pod-template-hash', 'rollouts-pod-template-hash'] as const;
+
+function labelsOfNext({ owner, labels }: Pod, claim: string, pods: readonly Pod[]): Labels | undefined {
+  const [template, another] = podTemplatesOf(owner);
+  const common = template !== undefined && another === undefined ? template.labels : omit(labels, HASHES);
+  const isReplica = HASHES[0] in labels || arrayAt(owner, 'spec', 'volumeClaimTemplates').length > 0;
+  const ordinal = /-(\d+)$/.exec(claim)?.[1];
+  if (isReplica && ordinal !== undefined) return { ...common, 'apps.kubernetes.io/pod-index': ordinal };
+  const isAlike = (other: Pod): boolean =>
+    other.owner === owner && matches({ matchLabels: common }, other.labels);
+  const isAmbiguous = pods.some((other) => isAlike(other) && !other.claims.includes(claim));
+  return isAmbiguous || Object.keys(common).length === 0 ? undefined : common;
+}
+
 /**
  * @param claims for each PVC, as `namespace/name`, whether Pods on several nodes can use it at once
  * @returns a function that gives the workload of such a PVC
@@ -195,7 +210,8 @@ export function workloadsOf(
         .flatMap((name) => rulesFor(other).map((rule) => ({ claim: name, ...rule }))),
     );
     const specs = [own.map(({ spec }) => spec), own.map(({ written }) => written), [first.written]];
-    return { constraints: distinct(specs.map(commonConstraints)), ties: distinct(ties) };
+    const labels = labelsOfNext(first, claim, pods);
+    return { constraints: distinct(specs.map(commonConstraints)), ties: distinct(ties), labels };
   };
   const known = new Map<string, Workload>();
   return (claim) => known.getOrInsertComputed(claim, workloadOf);

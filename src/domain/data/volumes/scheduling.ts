@@ -9,7 +9,7 @@ import { uniqueBy } from '../../base/alike.ts';
 import { memoize } from '../../base/memoize.ts';
 import { sumOf } from '../../base/quantity.ts';
 import { compareText } from '../../base/sorting.ts';
-import { labelsAt } from '../../objects/labels.ts';
+import { type Labels, labelsAt } from '../../objects/labels.ts';
 import {
   HOST_LABEL,
   isReady,
@@ -36,6 +36,8 @@ export interface Workload {
   readonly ties: readonly Tie[];
   /** No Pod or template mounts the PVC. */
   readonly isUnused?: true;
+  /** Labels that its next Pod will probably have, and no Pod for another volume. */
+  readonly labels?: Labels | undefined;
 }
 
 export const REQUIRED = 'requiredDuringSchedulingIgnoredDuringExecution';

@@ -6,12 +6,13 @@
 import { isDeepStrictEqual } from 'node:util';
 import { parseJson, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
-import { between, type Millis, minutes, seconds, type Tick } from '../../../domain/base/time.ts';
+import { between, type Millis, seconds, type Tick } from '../../../domain/base/time.ts';
 import { MOVER_CONTAINER, podState } from '../../../domain/data/mover/pod.ts';
 import type { MoverTask } from '../../../domain/data/mover/task.ts';
 import {
   HEARTBEAT,
   HEARTBEAT_INTERVAL,
+  LIFETIME,
   longestWait,
   moverAnswer,
   type Occasion,
@@ -36,18 +37,16 @@ export interface Duty {
   readonly startTimeout: Millis;
   /** The task in its Secret. */
   readonly firstTask?: number;
-  /** It has read ahead of a move, which may take hours and holds only for its own mount. */
+  /** It does not end of old age. A read ahead of a move may take hours, and holds only for its own mount. */
   isIrreplaceable?(): boolean;
   /** Calls `onLeave` when an application begins to leave the node, because a heartbeat would delay its volume. */
   watch?(onLeave: () => void, signal: AbortSignal): void;
   /** Asked with each heartbeat while it has no task. */
-  isInTheWay(signal: AbortSignal): Promise<boolean>;
+  isInTheWay?(signal: AbortSignal, node: string | undefined): Promise<boolean>;
   /** @param mayBeWorking the Pod may be running a task, or have a result that nobody has collected */
   remove(mayBeWorking: boolean, signal: AbortSignal): Promise<void>;
 }
 
-/** A new Pod shows that the volume can still be mounted. */
-const LIFETIME = minutes(60);
 /** After this, the Pod ends, so that any process finds the result in its status. */
 const COLLECT_WITHIN = seconds(5);
 
@@ -111,11 +110,11 @@ export class WaitingMover implements WaitingPod {
   collect(taskId: number): void {
     this.#tasks.delete(taskId);
     this.keepFor(this.#idle.limit);
-    if (this.#isUnwanted) this.#giveWay();
+    if (this.#isUnwanted) this.giveWay();
   }
 
   /** Ends it as soon as it has no task. An interrupted copy would only continue in another Pod on the same node. */
-  #giveWay(): void {
+  giveWay(): void {
     this.#isUnwanted = true;
     if (this.#tasks.size === 0) this.end();
   }
@@ -136,7 +135,7 @@ export class WaitingMover implements WaitingPod {
     };
     let isStuck = false;
     try {
-      this.#duty.watch?.(() => this.#giveWay(), this.#ending.signal);
+      this.#duty.watch?.(() => this.giveWay(), this.#ending.signal);
       const pod = await this.#untilStarted(await this.#duty.start(process));
       isStuck = pod !== undefined && podState(pod).kind === 'starting';
       if (pod !== undefined && podState(pod).kind === 'running') await this.#hold(pod);
@@ -221,9 +220,8 @@ export class WaitingMover implements WaitingPod {
     }
     if (isSilent || between(this.#idle.since, clock.tick()) >= this.#idle.limit) return true;
     if (between(since, clock.tick()) > LIFETIME && this.#duty.isIrreplaceable?.() !== true) return true;
-    return (
-      ((await isNodeClosed(node, this.#access, signal)) || (await this.#duty.isInTheWay(signal))) && isIdle()
-    );
+    const isClosed = await isNodeClosed(node, this.#access, signal);
+    return (isClosed || (await this.#duty.isInTheWay?.(signal, node)) === true) && isIdle();
   }
 
   #onLine(line: string): void {
@@ -261,10 +259,10 @@ export async function isNodeClosed(
 export async function waitWith(
   volume: KubeObject,
   occasion: Occasion,
-  { region }: MoverAccess,
+  { region }: Pick<MoverAccess, 'region'>,
   signal: AbortSignal,
 ): Promise<Millis | undefined> {
-  if (longestWait(occasion) === undefined) return undefined;
+  if (occasion.kind === 'Copies' && !occasion.isStandby && !longestWait(occasion)) return undefined;
   const name = textAt(volume, 'spec', 'csi', 'driver');
   const driver = name === undefined ? undefined : await getOne(region, CSI_DRIVER, { name }, signal);
   return waitFor(occasion, volume, driver);

@@ -143,6 +143,20 @@ export const SCHEDULING: Clauses = {
     await client.until(pod('c'), { spec: { nodeName: name } });
   },
 
+  'a preferred affinity of the lowest weight draws the Pods that it selects to its node': async (client) => {
+    const { name } = (await nodeOf(client, pod('first'))).metadata;
+    const podAffinityTerm = { ...besides('drawn', HOST), namespaces: [client.namespace] };
+    const podAffinity = { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 1, podAffinityTerm }] };
+    await client.until(await client.create(pod('holder', { nodeName: name, affinity: { podAffinity } })), {
+      status: { phase: 'Running' },
+    });
+    for (const own of ['a', 'b', 'c', 'd']) {
+      const { metadata, ...rest } = pod(own);
+      const drawn = { ...rest, metadata: { ...metadata, labels: { app: 'drawn' } } };
+      expect((await nodeOf(client, drawn)).metadata.name).toBe(name);
+    }
+  },
+
   'the request of a PVC can be lowered while it exceeds the capacity': async (client) => {
     await bindVolume(client);
     const resize = (storage: string) =>

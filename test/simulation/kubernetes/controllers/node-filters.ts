@@ -113,20 +113,22 @@ export function neighbourObstacle(
 export const awaitsNeighbours = ({ spec }: Pod): boolean =>
   spec.affinity?.podAffinity !== undefined || spec.topologySpreadConstraints !== undefined;
 
-/** The sum of the weights of the Pod's preferences that the node meets. */
+/** The sum of the weights of the preferences that the node would meet: the Pod's own, and those of other Pods for it. */
 export function scoreOf({ pod, node }: Resident, residents: readonly Resident[]): number {
-  const { nodeAffinity, podAffinity, podAntiAffinity } = pod.spec.affinity ?? {};
-  const near = (affinity: typeof podAffinity): number[] =>
-    (affinity?.[PREFERRED] ?? []).flatMap(({ weight, podAffinityTerm: term }) =>
-      residents.flatMap((one) =>
-        shareDomain(term, node, one.node) && matchesTerm(term, pod, one.pod) ? weight : [],
-      ),
-    );
+  const { nodeAffinity } = pod.spec.affinity ?? {};
+  const near = (kind: 'podAffinity' | 'podAntiAffinity'): number[] =>
+    residents.flatMap((one) => {
+      const wishes = (owner: Pod, other: Pod): number[] =>
+        (owner.spec.affinity?.[kind]?.[PREFERRED] ?? []).flatMap(({ weight, podAffinityTerm: term }) =>
+          shareDomain(term, node, one.node) && matchesTerm(term, owner, other) ? weight : [],
+        );
+      return [...wishes(pod, one.pod), ...wishes(one.pod, pod)];
+    });
   return [
     ...(nodeAffinity?.[PREFERRED] ?? []).map(({ weight, preference }) =>
       isSelected(node, { nodeSelectorTerms: [preference] }) ? weight : 0,
     ),
-    ...near(podAffinity),
-    ...near(podAntiAffinity).map((weight) => -weight),
+    ...near('podAffinity'),
+    ...near('podAntiAffinity').map((weight) => -weight),
   ].reduce((sum, weight) => sum + weight, 0);
 }

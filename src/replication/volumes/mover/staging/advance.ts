@@ -26,6 +26,7 @@ import { followPod, notStarted } from '../../task-pods.ts';
 import { removeMoverObjects } from '../remove.ts';
 import { describeRun, describeStart, recordResult, withWayOut } from './follow-fill.ts';
 import { abandon, mark, observeHandOver, reserve, takeBack } from './hand-over.ts';
+import { holdDisk } from './holder.ts';
 import { isPartOf, setAside } from './set-aside.ts';
 import { releaseDevice } from './staged-device.ts';
 import {
@@ -77,6 +78,7 @@ const MAX_ACTIONS = 6;
 export async function advance(staging: Staging, signal: AbortSignal): Promise<Outcome> {
   for (let count = 0; count < MAX_ACTIONS; count += 1) {
     const action = await decide(await observe(staging, signal), staging, signal);
+    if (staging.purpose === 'HandOver') await holdDisk(action, staging, signal);
     const outcome = await perform(action, staging, signal);
     if (outcome !== undefined) return outcome;
   }

@@ -6,17 +6,20 @@
 import { at } from '../../../../api/fields.ts';
 import { isPresent, type KubeObject } from '../../../../api/object.ts';
 import { elapsed, instant, type Millis, millis, seconds } from '../../../../domain/base/time.ts';
+import { isCrowdedNode } from '../../../../domain/data/mover/admission.ts';
 import { COMPARED_ANNOTATION } from '../../../../domain/data/mover/fill-journal.ts';
 import { isWaitingPod, type PodRun } from '../../../../domain/data/mover/pod.ts';
 import { type BusyState, isSpent, openTaskOf } from '../../../../domain/data/mover/staging-state.ts';
 import type { MoverResult } from '../../../../domain/data/mover/task.ts';
 import type { Occasion } from '../../../../domain/data/mover/waiting.ts';
+import { driverOf } from '../../../../domain/data/volumes/drivers.ts';
 import { KubeError } from '../../../../system/kube/errors.ts';
 import { getOne, removeOne } from '../../../../system/kube/requests.ts';
 import { PVCS } from '../../../../system/kube/resource-types.ts';
 import { isRejection } from '../../../../system/request-outcome.ts';
 import { waitAtMost } from '../../../../system/runtime/deadline.ts';
 import { volumeOfClaim } from '../../persistent-volumes.ts';
+import { capacityOf } from '../../region-capacity.ts';
 import type { Filler, WaitingPod } from '../../waiting-movers.ts';
 import type { MoverAccess } from '../access.ts';
 import { type MoverJob, startPod, startWithTask, taskOf } from '../pods.ts';
@@ -25,7 +28,7 @@ import { goalOf } from './staging.ts';
 import type { Staging } from './staging-request.ts';
 
 /** Long enough to attach a cloud disk. */
-const START_TIMEOUT = seconds(60);
+export const ATTACH_TIMEOUT = seconds(60);
 /** The staging lock is held meanwhile. */
 const ANSWER_WAIT = seconds(1);
 
@@ -87,7 +90,9 @@ export function keepAfter(result: MoverResult, { pod, staged }: Held, staging: S
 }
 
 const occasionOf = ({ purpose, rpo }: Staging): Occasion =>
-  purpose === 'Refresh' ? { kind: 'Copies', rpo } : { kind: 'Move' };
+  purpose === 'Refresh' ? { kind: 'Copies', rpo, isStandby: !!rpo } : { kind: 'Move', isStandby: true };
+
+type Wait = { readonly limit: Millis; readonly driver: string | undefined };
 
 /** @returns how long the Pod may wait after this task, if it may. @throws KubeError */
 export async function waitAfterFill(
@@ -95,16 +100,17 @@ export async function waitAfterFill(
   access: MoverAccess,
   staging: Staging,
   signal: AbortSignal,
-): Promise<Millis | undefined> {
+): Promise<Wait | undefined> {
   if (goalOf(staging).isForHandOver) return undefined;
   const volume = await volumeOfClaim(staged, staging.region, signal);
-  return volume && waitWith(volume, occasionOf(staging), access, signal);
+  const limit = volume && (await waitWith(volume, occasionOf(staging), access, signal));
+  return volume && limit !== undefined ? { limit, driver: driverOf(volume) } : undefined;
 }
 
 interface Fill {
   readonly job: MoverJob;
   readonly taskId: number;
-  readonly wait: Millis | undefined;
+  readonly wait: Wait | undefined;
   /** The volume's Pod, if it has one. */
   readonly waiting: KubeObject | undefined;
 }
@@ -124,14 +130,14 @@ export async function startFillTask(
     const filler = entryOf(waiting, staging);
     if (filler === undefined) return;
     filler.hasRefreshed ||= hasRefreshed;
-    filler.pod.keepFor(wait ?? millis(0));
+    filler.pod.keepFor(wait?.limit ?? millis(0));
     filler.pod.send(task, access);
     return;
   }
   if (wait !== undefined && mover.waiting?.hasRoom(staging, occasionOf(staging), settings.maxPods) === true)
     try {
       const pod = await startWithTask(access, { ...job.pod, waiting: settings.waiting }, task, signal);
-      const filler = new WaitingMover(access, dutyOf(pod, taskId, access), wait);
+      const filler = new WaitingMover(access, dutyOf(pod, taskId, wait, access), wait.limit);
       const podUid = pod.metadata.uid;
       return mover.waiting.add(staging, { kind: 'Filler', pod: filler, podUid, hasRefreshed });
     } catch (error) {
@@ -142,13 +148,17 @@ export async function startFillTask(
   await startPod(access, job, signal);
 }
 
-const dutyOf = (pod: KubeObject, firstTask: number, { region }: MoverAccess): Duty => ({
+const dutyOf = (pod: KubeObject, firstTask: number, { driver }: Wait, access: MoverAccess): Duty => ({
   start: async () => pod,
-  startTimeout: START_TIMEOUT,
+  startTimeout: ATTACH_TIMEOUT,
   firstTask,
-  isInTheWay: async (signal) => !isPresent(await getOne(region, PVCS, pod.metadata, signal)),
+  // `nextAction` replaces it.
+  isIrreplaceable: () => true,
+  isInTheWay: async (signal, node) =>
+    !isPresent(await getOne(access.region, PVCS, pod.metadata, signal)) ||
+    isCrowdedNode(node, driver, await capacityOf(access, signal)),
   // Stopping a fill would leave the volume with a mixture of two recovery points.
   remove: async (mayBeWorking, signal) => {
-    if (!mayBeWorking) await removeOne(region, pod, signal);
+    if (!mayBeWorking) await removeOne(access.region, pod, signal);
   },
 });
