@@ -7,7 +7,15 @@ import { basename, join } from 'node:path';
 import { bundle } from '../bundle.ts';
 import { OPERATOR_NAMESPACE } from '../harness/install.ts';
 import { bash, kindDirectory } from '../kind/bash.ts';
-import { addressOf, downClusters, s3Endpoint, shopIn, startDns, upClusters } from '../kind/clusters.ts';
+import {
+  addressOf,
+  downClusters,
+  s3Endpoint,
+  shopIn,
+  startDns,
+  startNode,
+  upClusters,
+} from '../kind/clusters.ts';
 import { follow, shopWith } from '../kind/follow.ts';
 import { countOrders } from '../kind/orders.ts';
 import type { Clusters } from '../lab/types.ts';
@@ -59,10 +67,12 @@ export async function onContainers(stages: Stages): Promise<Place> {
     );
   await stage('Enabling automatic failover and DNS cutover', () => automate(clusters, detail));
   const { objective, source, recovery } = clusters;
+  const sourceAddress = await addressOf(source.name);
   return {
     clusters,
     seconds: TIMEOUT_SECONDS,
     loseSource: () => source.kill(),
+    restartSource: () => startNode(source.name, sourceAddress),
     count: () => count(clusters),
     recoveryAddress: () => addressOf(recovery.name),
     metrics: () =>

@@ -1,6 +1,6 @@
 /**
  * `make demo [ENGINE=native|velero] [ON=containers|processes] [VERBOSE=1]`: protects an online shop on three real
- * Kubernetes clusters, kills its region and fails over. All results are read from the clusters, the authoritative DNS
+ * Kubernetes clusters, kills its region, fails over and brings the region back. All results are read from the clusters, the authoritative DNS
  * server and the operator's metrics.
  */
 
@@ -144,7 +144,7 @@ async function showLoss(
 }
 
 async function showResult(place: Place, { chapter, stage, say, detail }: Stages): Promise<void> {
-  const { clusters } = place;
+  const { clusters, restartSource } = place;
   const { source, recovery, objective, dns } = clusters;
   chapter('Result');
   await stage('Querying the authoritative DNS server', async () => {
@@ -155,11 +155,16 @@ async function showResult(place: Place, { chapter, stage, say, detail }: Stages)
     say(`${HOSTNAME} resolves to ${address}, in ${recovery.name}.`);
   });
   await stage(
-    `Listing the applications, which have no region to fail over to until ${source.name} is back`,
+    restartSource === undefined
+      ? 'Listing the applications'
+      : `Starting ${source.name} again. Antipode stops the applications there, and replicates them to it`,
     async () => {
+      await restartSource?.();
       const isSettled = (phases: readonly string[]) =>
-        new Set(phases).size === 1 && !phases.includes('FailingOver') && !phases.includes('Moving');
-      say(await tableWhen(clusters, 'all applications to have the same phase', isSettled));
+        phases.every((phase) =>
+          restartSource === undefined ? phase !== 'FailingOver' : phase === 'Protected',
+        );
+      say(await tableWhen(clusters, 'the applications to be protected again', isSettled));
       detail(await objective.kubectl(['get', 'rh,drx', '-A']));
       detail(await recovery.kubectl(['get', 'deployments,statefulsets,persistentvolumeclaims', '-A']));
       const metrics = (await place.metrics()).split('\n');
@@ -176,7 +181,7 @@ function formatStep({ id, phase, startedAt = '', finishedAt = '', message = '' }
 
 /** Waits until the phases, in the order of `APPLICATIONS`, are as wanted. @returns the table that shows them */
 const tableWhen = ({ objective }: Clusters, what: string, is: (phases: readonly string[]) => boolean) =>
-  waitFor({ what, seconds: 120, every: 500 }, async () => {
+  waitFor({ what, seconds: 300, every: 500 }, async () => {
     const table = await objective.kubectl(['-n', 'dr', 'get', 'drs', ...APPLICATIONS]);
     const [, ...rows] = table.trimEnd().split('\n');
     // The phase is the only capitalised word in a row.
@@ -188,7 +193,7 @@ const tableWhen = ({ objective }: Clusters, what: string, is: (phases: readonly 
 function nextSteps({ clusters, afterwards }: Place, { total }: Stages): void {
   const { recovery, objective } = clusters;
   console.log(`
-The demo took ${total()}. VERBOSE=1 shows every step. Two clusters are still running, so you can try:
+The demo took ${total()}. VERBOSE=1 shows every step. The clusters are still running, so you can try:
   export KUBECONFIG=${objective.kubeconfig}
   node dist/cli/main.js status shop -n dr
   node dist/cli/main.js console

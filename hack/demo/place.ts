@@ -7,6 +7,8 @@ export interface Place {
   readonly seconds: { readonly verdict: number; readonly failover: number };
   /** Kills the source region, and everything that writes to its database. */
   readonly loseSource: () => Promise<void>;
+  /** Undefined if replication cannot be reversed. */
+  readonly restartSource: (() => Promise<void>) | undefined;
   /** Compares both databases. @throws Error if the recovered data is not a prefix of the written data */
   readonly count: () => Promise<Count>;
   /** The IP address to which the shop's hostname must resolve after the failover. */

@@ -38,9 +38,10 @@ export type EngineName = keyof typeof FAILOVER_SECONDS;
 /** Resolves when the shop is deployed and its scenario is created. */
 export async function onProcesses(engine: EngineName, stages: Stages): Promise<Place> {
   const { lab, csi } = await prepare(engine, stages);
-  const plan = engine === 'velero' ? await prepareVelero(lab, stages) : await prepareBucket(lab, stages);
+  const plan = engine === 'velero' ? await prepareVelero(lab, stages) : {};
+  const store = engine === 'velero' ? undefined : await prepareBucket(lab, stages);
   stages.chapter('Protection');
-  const metricsUrl = await install(lab, engine, stages);
+  const metricsUrl = await install(lab, store, stages);
   const database = await startDatabase(csi);
   await protect(lab, plan, stages);
   const { source, recovery } = lab;
@@ -51,6 +52,8 @@ export async function onProcesses(engine: EngineName, stages: Stages): Promise<P
     loseSource: async () => {
       await Promise.all([database.stop(), source.kill()]);
     },
+    // The lab's Velero servers replicate in one direction only.
+    restartSource: engine === 'native' ? () => source.start() : undefined,
     count: () => countRows(csi, database),
     recoveryAddress: () =>
       recovery.kubectl([
@@ -65,13 +68,9 @@ export async function onProcesses(engine: EngineName, stages: Stages): Promise<P
     metrics: async () => (await fetch(metricsUrl)).text(),
     afterwards: [
       `curl -s ${metricsUrl} | grep antipode_`,
-      `${labCommand} start ${source.name}    # restart the killed region; Antipode then fences it`,
-      // The lab's Velero servers replicate in one direction only.
-      ...(engine === 'native'
-        ? [
-            `node dist/cli/main.js region failback ${source.name} -n dr    # once the scenarios are Protected again`,
-          ]
-        : []),
+      engine === 'native'
+        ? `node dist/cli/main.js region failback ${source.name} -n dr`
+        : `${labCommand} start ${source.name}    # restart the killed region; Antipode then fences it`,
     ],
   };
 }
@@ -114,23 +113,24 @@ const hasMinio = async (): Promise<boolean> =>
 
 const prepareBucket = (lab: Lab, { stage, progress }: Stages): Promise<object> =>
   stage('Starting an S3 server and creating the recovery key', async () => {
-    if (await hasMinio()) {
-      const { store } = await connectBucket(lab, await startS3Server(lab, 'MinIO', BUCKET), BUCKET);
-      return { replication: { store } };
-    }
+    if (await hasMinio())
+      return (await connectBucket(lab, await startS3Server(lab, 'MinIO', BUCKET), BUCKET)).store;
     await addOnPrograms(['versitygw'], progress);
-    return { replication: { store: (await ensureBucket(lab, BUCKET)).store } };
+    return (await ensureBucket(lab, BUCKET)).store;
   });
 
 /** Must run after the shop is deployed (velero.ts), and before the chart grants permissions in Velero's namespace. */
 const prepareVelero = (lab: Lab, { stage, progress }: Stages): Promise<VeleroPlan> =>
   stage('Starting an S3 server, and Velero in both regions', () => startVelero(lab, progress));
 
-/** @returns the URL of the operator's metrics */
-async function install(lab: Lab, engine: EngineName, { stage, detail }: Stages): Promise<string> {
+/**
+ * @param store the installation's bucket. With Velero, the scenario names its own.
+ * @returns the URL of the operator's metrics
+ */
+async function install(lab: Lab, store: object | undefined, { stage, detail }: Stages): Promise<string> {
   const port = await freePort();
   await stage('Installing Antipode from its Helm chart', async () => {
-    const regionValues = engine === 'velero' ? ['velero.enabled=true'] : [];
+    const regionValues = store === undefined ? ['velero.enabled=true'] : [];
     const { kubeconfig } = await installAntipode(lab, lab.objective.directory, { regionValues });
     const operator = {
       kubeconfig,
@@ -138,10 +138,17 @@ async function install(lab: Lab, engine: EngineName, { stage, detail }: Stages):
       namespace: OPERATOR_NAMESPACE,
       identity: 'demo',
       storeDir: join(lab.objective.directory, 'points'),
+      flags: ['--administrators=dr', ...(store === undefined ? [] : [`--store=${JSON.stringify(store)}`])],
     };
-    const environment = engine === 'velero' ? {} : { PATH: await pathWithRestic() };
+    const environment = store === undefined ? {} : { PATH: await pathWithRestic() };
     const { logFile } = await lab.run('operator', operatorCommand(operator), environment);
     detail(`operator log: ${logFile}`);
+    // The lab's Pods run no programs, so the fence agents are processes too.
+    for (const { name, kubeconfig: own } of [lab.source, lab.recovery])
+      await lab.run(
+        `agent-${name}`,
+        operatorCommand({ ...operator, flags: ['--fence-agent', `--kubeconfig=${own}`] }),
+      );
     await waitFor({ what: 'the operator to be ready', seconds: 30 }, async () =>
       (await fetch(`http://127.0.0.1:${port}/readyz`)).ok ? true : undefined,
     );

@@ -6,7 +6,7 @@ spec:
   region: eu-west-1
   clusterRef: { secretName: eu-west-kubeconfig }
   probes: [] # one per zone; the demo fills in the addresses
-  failure: { zones: 2, for: 10s, recoverAfter: 1m }
+  failure: { zones: 2, for: 10s, recoverAfter: 5s }
   interval: 2s
 ---
 apiVersion: antipode.dev/v1alpha1
@@ -16,7 +16,7 @@ spec:
   region: eu-north-1
   clusterRef: { secretName: eu-north-kubeconfig }
   probes: []
-  failure: { zones: 2, for: 10s, recoverAfter: 1m }
+  failure: { zones: 2, for: 10s, recoverAfter: 5s }
   interval: 2s
 ---
 apiVersion: antipode.dev/v1alpha1
@@ -27,11 +27,7 @@ spec:
   recovery: { region: eu-north }
   objectives: { rpo: 30s, rto: 2m }
   resources: { namespaces: [shop, shop-data] }
-  dependencies:
-    edges:
-      - { before: StatefulSet/shop-data/db, after: Deployment/shop/orders }
-      - { before: StatefulSet/shop-data/queue, after: Deployment/shop/orders }
-      - { before: Deployment/shop/orders, after: Deployment/shop/web }
+  # That is enough to protect the shop. The rest adds automatic failover, a check of its orders, and DNS.
   # A busy machine can miss the RPO, which by default would block the failover.
   failover: { mode: Automatic, maxDataLoss: 5m }
   verification:
