@@ -112,7 +112,7 @@ test('the source fences itself in a recovery without an operator', { timeout }, 
     '-lapp.kubernetes.io/name=antipode',
     '--for=delete',
   );
-  const withoutSource = `export KUBECONFIG=${site.clusters.recovery.kubeconfig}
+  const withoutSource = `only=$(mktemp); kubectl config view --raw --minify --context eu-north >"$only"; export KUBECONFIG=$only
     key=$PWD/recovery.key; cd "$(mktemp -d)"; cp "$key" .\n`;
 
   await failOver(() =>
