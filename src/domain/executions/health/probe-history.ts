@@ -189,12 +189,16 @@ export function tenancyOf(region: string, scenarios: readonly KubeObject[]): Ten
   const fenced: string[] = [];
   const active: string[] = [];
   for (const { metadata, status } of scenarios.map(storedScenario)) {
-    const isFenced = status?.gates?.some((one) => one.region === region && (one.state ?? 'Open') !== 'Open');
+    // The status has no fence for a region that has fenced itself, until the operator reaches it.
+    const isFenced =
+      status?.gates?.some((one) => one.region === region && (one.state ?? 'Open') !== 'Open') === true ||
+      (status?.placement?.left?.region === region &&
+        ['Fenced', 'ChangesUnlisted'].includes(status.fencingState ?? ''));
     // An add-on that both regions have stays behind when the applications move.
     const isActive = status?.activeRegion === region && !isProvided({ status });
     // A planned move fences its source before the scenario's status shows it.
     const isMoving = isMovePhase(status?.phase) && status?.lastExecution?.kind !== 'Failover';
-    if (isFenced === true || (isActive && isMoving)) fenced.push(`${metadata.namespace}/${metadata.name}`);
+    if (isFenced || (isActive && isMoving)) fenced.push(`${metadata.namespace}/${metadata.name}`);
     else if (isActive) active.push(`${metadata.namespace}/${metadata.name}`);
   }
   return { fenced, active };
