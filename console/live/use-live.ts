@@ -1,6 +1,8 @@
 /** Hooks that give components access to the live cluster state, and send their requests. */
+
 import { createContext } from 'preact';
 import { useContext, useEffect, useState } from 'preact/hooks';
+import type { Instant } from '../../src/domain/base/time.ts';
 import { executionHref } from '../route.ts';
 import { messageOf } from './requests.ts';
 import type { Live, NewExecution, World } from './world.ts';
@@ -21,6 +23,9 @@ export function useWorld(): World {
   useEffect(() => live.listen(() => rerender((n) => n + 1)), [live]);
   return live.world();
 }
+
+/** The cluster's time. It is current in every part of a page, since the whole page is rendered once a second. */
+export const useNow = (): Instant => useLive().world().now;
 
 // Hooks that send one request at a time, and report why the API server refused it.
 

@@ -1,5 +1,5 @@
 /** Form controls. A field's help text and validation error are linked for screen readers. */
-import type { ComponentChildren } from 'preact';
+import type { ComponentChildren, ComponentProps } from 'preact';
 import { Message } from './notice.tsx';
 import { Icon } from './state.tsx';
 
@@ -40,6 +40,25 @@ export const Problem = ({ id, text }: { id: string; text: string | undefined }) 
     )}
   </span>
 );
+
+interface SelectProps extends Pick<ComponentProps<'select'>, 'id' | 'aria-label'> {
+  readonly value: string;
+  readonly onValue: (value: string) => void;
+  readonly options: readonly (readonly [value: string, label: string])[];
+}
+
+export const Select = ({ options, onValue, ...rest }: SelectProps) => (
+  <select {...rest} onChange={(event) => onValue(event.currentTarget.value)}>
+    {options.map(([value, label]) => (
+      <option key={value} value={value}>
+        {label}
+      </option>
+    ))}
+  </select>
+);
+
+/** The first option of a choice that has no default. */
+export const NO_CHOICE = ['', 'Choose…'] as const;
 
 interface CheckboxProps {
   readonly class: 'choice-row' | 'pick';

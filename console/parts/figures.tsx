@@ -5,10 +5,12 @@ import { fromRfc3339, type Instant, type Millis, millis, toRfc3339 } from '../..
 import { describeLoss, type Loss } from '../../src/domain/executions/protection/loss.ts';
 import type { Figures } from '../../src/domain/views/overview/figures.ts';
 import type { ScenarioLine } from '../../src/domain/views/overview/overview.ts';
+import { useNow } from '../live/use-live.ts';
 import { exact, relative, span } from './timestamp.ts';
 
 /** Shows the relative time for orientation, and the exact time for comparing with logs. */
-export const Ago = ({ at, now }: { at: string | Instant | undefined; now: Instant }) => {
+export const Ago = ({ at }: { at: string | Instant | undefined }) => {
+  const now = useNow();
   const then = typeof at === 'string' ? fromRfc3339(at) : at;
   if (then === undefined) return <span class="quiet">never</span>;
   return (
@@ -19,11 +21,11 @@ export const Ago = ({ at, now }: { at: string | Instant | undefined; now: Instan
 };
 
 /** A test counts only for the region in which it ran. */
-export const LastPassedTest = ({ line, now }: { line: ScenarioLine; now: Instant }) =>
+export const LastPassedTest = ({ line }: { line: ScenarioLine }) =>
   line.provenAt === undefined ? (
     <span class="quiet">none in {line.recovery}</span>
   ) : (
-    <Ago at={line.provenAt} now={now} />
+    <Ago at={line.provenAt} />
   );
 
 /** Shows how much of an objective is used. */

@@ -1,4 +1,5 @@
 /** Controls for a pending or running execution. They match the CLI's `pause`, `approve` and related commands. */
+
 import { useState } from 'preact/hooks';
 import type { StepStatus } from '../../../src/api/v1alpha1/dr-execution.ts';
 import type { Control } from '../../../src/api/v1alpha1/dr-execution-control.ts';
@@ -10,6 +11,7 @@ import { useAction, useLive, useWorld } from '../../live/use-live.ts';
 import { Button } from '../../parts/button.tsx';
 import { TextInput } from '../../parts/confirmation.tsx';
 import { Dialog } from '../../parts/dialog.tsx';
+import { NO_CHOICE, Select } from '../../parts/field.tsx';
 import { ErrorMessage } from '../../parts/notice.tsx';
 import { placeOf, stepName } from './timeline.ts';
 
@@ -96,6 +98,7 @@ function SkipStep({ steps, onSkip }: Props) {
   const [comment, setComment] = useState('');
   const disabledReason =
     step === '' ? 'Choose a step first.' : comment.trim() === '' ? 'Enter a reason first.' : undefined;
+  const options = steps.map((one) => [one.id, `${stepName(one)} ${placeOf(one)}: ${one.phase}`] as const);
   const submit = (event: Event): void => {
     event.preventDefault();
     if (disabledReason !== undefined) return;
@@ -109,14 +112,7 @@ function SkipStep({ steps, onSkip }: Props) {
       <form class="confirm" onSubmit={submit}>
         <label>
           <span>Step</span>
-          <select value={step} onChange={(event) => setStep(event.currentTarget.value)}>
-            <option value="">Choose…</option>
-            {steps.map((candidate) => (
-              <option key={candidate.id} value={candidate.id}>
-                {stepName(candidate)} {placeOf(candidate)}: {candidate.phase}
-              </option>
-            ))}
-          </select>
+          <Select value={step} onValue={setStep} options={[NO_CHOICE, ...options]} />
         </label>
         <TextInput label="Reason (recorded in the report)" value={comment} onValue={setComment} />
         <Button type="submit" disabledReason={disabledReason} onClick={submit}>

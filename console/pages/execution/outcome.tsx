@@ -11,16 +11,16 @@ import { subjectOf } from '../../../src/domain/records/journal/step-kinds.ts';
 import type { ConsoleExecution } from '../../live/executions.ts';
 import { DurationVsTarget, LossVsTarget } from '../../parts/figures.tsx';
 import { type Mark, State } from '../../parts/state.tsx';
-import { Cell, CompactTable, Row, RowName } from '../../parts/table.tsx';
+import { CompactTable } from '../../parts/table.tsx';
 import { formatTimestamps, span } from '../../parts/timestamp.ts';
 
-type Phase = NonNullable<ConsoleExecution['status']['phase']>;
-
-const MARKS: Readonly<Record<Phase, Mark>> = {
-  Pending: 'wait',
+/** For an execution and for a step. */
+export const PHASE_MARKS: Readonly<Record<StepStatus['phase'] | 'Refused', Mark>> = {
+  Pending: 'none',
   Running: 'busy',
   Succeeded: 'ok',
   Failed: 'fail',
+  Skipped: 'skip',
   Refused: 'skip',
 };
 
@@ -37,7 +37,7 @@ export const Outcome = ({ execution: { spec, status } }: { execution: ConsoleExe
       </State>
     );
   return (
-    <State mark={MARKS[phase]}>
+    <State mark={phase === 'Pending' ? 'wait' : PHASE_MARKS[phase]}>
       {spec.kind} {phase.toLowerCase()}
     </State>
   );
@@ -58,42 +58,23 @@ export function RecoveryTime({ status: { report, plan } }: Props) {
   return <DurationVsTarget value={millis(report.achievedRtoMillis)} target={target} />;
 }
 
-export const STEP_MARKS: Readonly<Record<StepStatus['phase'], Mark>> = {
-  Pending: 'none',
-  Running: 'busy',
-  Succeeded: 'ok',
-  Failed: 'fail',
-  Skipped: 'skip',
-};
-
 /** The checks that a DR test ran against the application, and their results. */
-export function Checks({ steps }: { steps: readonly StepStatus[] }) {
-  const checks = steps.filter(({ kind }) => kind === 'Check' || kind === 'Verify');
-  if (checks.length === 0)
-    return <p class="empty">The scenario defines no checks, so the test only verified readiness.</p>;
-  return (
-    <CompactTable label="Checks" head={['Check', 'Result', 'Duration', 'Response']}>
-      {checks.map((step) => (
-        <Row key={step.id}>
-          <RowName>
-            <b>{subjectOf(step)}</b>
-          </RowName>
-          <Cell label="Result">
-            {step.notes === undefined ? (
-              <State mark={STEP_MARKS[step.phase]}>{step.phase}</State>
-            ) : (
-              <State mark="warn">Not confirmed</State>
-            )}
-          </Cell>
-          <Cell label="Duration">{durationOf(step)}</Cell>
-          <Cell class="wide">
-            <bdi>{formatTimestamps(step.message ?? '')}</bdi>
-          </Cell>
-        </Row>
-      ))}
-    </CompactTable>
-  );
-}
+export const Checks = ({ steps }: { steps: readonly StepStatus[] }) => (
+  <CompactTable
+    label="Checks"
+    rows={steps.filter(({ kind }) => kind === 'Check' || kind === 'Verify')}
+    rowKey={({ id }) => id}
+    empty="The scenario defines no checks, so the test only verified readiness."
+    columns={{
+      Check: (step) => <b>{subjectOf(step)}</b>,
+      Result: ({ notes, phase }) => (
+        <State mark={notes ? 'warn' : PHASE_MARKS[phase]}>{notes ? 'Not confirmed' : phase}</State>
+      ),
+      Duration: durationOf,
+      Response: ({ message = '' }) => <bdi>{formatTimestamps(message)}</bdi>,
+    }}
+  />
+);
 
 function durationOf(step: StepStatus): string {
   const interval = spanOf(step);

@@ -17,7 +17,7 @@ import { ErrorMessage, Message, Paragraph, Paragraphs } from '../../parts/notice
 import { saveFile } from '../../parts/save-file.ts';
 import { Section } from '../../parts/section.tsx';
 import { type Mark, State } from '../../parts/state.tsx';
-import { Cell, CompactTable, MessageCell, Row, RowName } from '../../parts/table.tsx';
+import { CompactTable, Named } from '../../parts/table.tsx';
 import { formatTimestamps, span } from '../../parts/timestamp.ts';
 import { Lost, Outcome, RecoveryTime } from './outcome.tsx';
 
@@ -89,36 +89,29 @@ const PVC_STATES: Readonly<Record<PvcState['state'], readonly [Mark, string]>> =
   Wrong: ['fail', 'Has the wrong data'],
 };
 
-const ReplicatorLosses = ({ results }: { results: readonly ReplicatorResult[] }) =>
-  results.length === 0 ? null : (
-    <CompactTable label="Data loss of replicators" head={['Replicator', 'Method', 'Data lost']}>
-      {results.map(({ name, method, lost }) => (
-        <Row key={name}>
-          <RowName>{name}</RowName>
-          <Cell label="Method">{method}</Cell>
-          <Cell label="Data lost">{lost}</Cell>
-        </Row>
-      ))}
-    </CompactTable>
-  );
+const ReplicatorLosses = ({ results }: { results: readonly ReplicatorResult[] }) => (
+  <CompactTable
+    label="Data loss of replicators"
+    rows={results}
+    rowKey={({ name }) => name}
+    columns={{ Replicator: (one) => one.name, Method: (one) => one.method, 'Data lost': (one) => one.lost }}
+    last="value"
+  />
+);
 
-const RestoredPvcs = ({ claims }: { claims: readonly PvcState[] }) =>
-  claims.length === 0 ? null : (
-    <CompactTable label="Restored PVCs" head={['PVC', 'Data', 'Data loss', 'Details']}>
-      {claims.map(({ claim, state, lost, message }) => (
-        <Row key={claim}>
-          <RowName>
-            <b>{partsOf(claim).name}</b> <span class="quiet">{partsOf(claim).namespace}</span>
-          </RowName>
-          <Cell label="Data">
-            <State mark={PVC_STATES[state][0]}>{PVC_STATES[state][1]}</State>
-          </Cell>
-          <Cell label="Data loss">{lost ?? '–'}</Cell>
-          <MessageCell text={message} />
-        </Row>
-      ))}
-    </CompactTable>
-  );
+const RestoredPvcs = ({ claims }: { claims: readonly PvcState[] }) => (
+  <CompactTable
+    label="Restored PVCs"
+    rows={claims}
+    rowKey={({ claim }) => claim}
+    columns={{
+      PVC: ({ claim }) => <Named name={partsOf(claim).name} about={partsOf(claim).namespace} />,
+      Data: ({ state }) => <State mark={PVC_STATES[state][0]}>{PVC_STATES[state][1]}</State>,
+      'Data loss': ({ lost }) => lost ?? '–',
+      Details: ({ message }) => <Message text={message} />,
+    }}
+  />
+);
 
 /** The buttons that download an execution's signed report, or the reason why it cannot be downloaded. */
 function DownloadReport({ execution }: { execution: ConsoleExecution }) {

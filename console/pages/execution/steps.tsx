@@ -9,7 +9,7 @@ import { Message } from '../../parts/notice.tsx';
 import { Section } from '../../parts/section.tsx';
 import { State } from '../../parts/state.tsx';
 import { span } from '../../parts/timestamp.ts';
-import { STEP_MARKS } from './outcome.tsx';
+import { PHASE_MARKS } from './outcome.tsx';
 import { axisLabel, type Bar, placeOf, stepName, type Timeline, ticks, timelineOf } from './timeline.ts';
 
 /** With more steps than this, only the notable ones are shown at first. */
@@ -79,7 +79,7 @@ function StepRow({ bar, line }: { bar: Bar; line: Timeline }) {
     <>
       <div role="row" class={`step is-${step.phase.toLowerCase()} ${isCritical ? 'critical' : ''}`}>
         <span role="rowheader" title={step.id}>
-          <State mark={STEP_MARKS[step.phase]}>
+          <State mark={PHASE_MARKS[step.phase]}>
             {stepName(step)} <span class="quiet">{placeOf(step)}</span>
             <span class="hidden"> {step.phase}</span>
           </State>

@@ -1,4 +1,5 @@
 /** Names the steps of an execution, places them on a time axis and marks the critical path. Pure. */
+
 import type { DRExecutionStatus, StepStatus } from '../../../src/api/v1alpha1/dr-execution.ts';
 import {
   elapsed,
@@ -10,14 +11,15 @@ import {
   parseDuration,
   toRfc3339,
 } from '../../../src/domain/base/time.ts';
-import { criticalPath } from '../../../src/domain/executions/report/critical-path.ts';
+import type { StepSpan } from '../../../src/domain/executions/report/critical-path.ts';
+import { criticalPath, spanOf } from '../../../src/domain/executions/report/critical-path.ts';
 import { subjectOf } from '../../../src/domain/records/journal/step-kinds.ts';
 import { partsOf, shortName } from '../../parts/names.ts';
 
 export interface Bar {
   readonly step: StepStatus;
   /** Undefined while it has not started. */
-  readonly span: { readonly from: Instant; readonly to: Instant } | undefined;
+  readonly span: StepSpan | undefined;
   readonly isCritical: boolean;
 }
 export interface Timeline {
@@ -53,11 +55,6 @@ export function timelineOf({ steps = [], plan, startedAt }: DRExecutionStatus, n
     to: isNear ? instant(Math.max(last, limit)) : last,
     limit: isNear ? limit : undefined,
   };
-}
-
-function spanOf({ startedAt, finishedAt }: StepStatus): Bar['span'] {
-  const from = fromRfc3339(startedAt);
-  return from === undefined ? undefined : { from, to: fromRfc3339(finishedAt) ?? from };
 }
 
 function limitOf(plan: DRExecutionStatus['plan'], startedAt: Instant): Instant | undefined {

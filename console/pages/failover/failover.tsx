@@ -10,7 +10,6 @@ import { copiesIn } from '../../../src/domain/executions/protection/copies.ts';
 import { describeLoss } from '../../../src/domain/executions/protection/loss.ts';
 import {
   directionOf,
-  gatherScenarioFacts,
   type ScenarioFacts,
   type ScenarioObject,
   specOf,
@@ -27,30 +26,24 @@ import {
   failoverWarnings,
   previewFailover,
 } from '../../../src/domain/views/overview/previews.ts';
-import type { World } from '../../live/world.ts';
 import { TextInput, useConfirmedStart } from '../../parts/confirmation.tsx';
 import { Dialog } from '../../parts/dialog.tsx';
-import { Checkbox, toggled } from '../../parts/field.tsx';
+import { Checkbox, Select, toggled } from '../../parts/field.tsx';
 import { formatMessage } from '../../parts/names.ts';
 import { Message, Notice, Paragraph, Paragraphs } from '../../parts/notice.tsx';
 import { OUTCOME_MARKS, State } from '../../parts/state.tsx';
 import { clock, exact, span } from '../../parts/timestamp.ts';
 import { scenarioHref } from '../../route.ts';
 
-interface Props {
-  readonly scenario: ScenarioObject;
-  readonly world: World;
-}
-
 /** Selects the newest verified recovery point at the time the failover starts. */
 const LATEST = 'latest';
 
-export function Failover({ scenario, world }: Props) {
+export function Failover({ facts }: { facts: ScenarioFacts }) {
+  const { scenario } = facts;
   const { name, namespace } = scenario;
   // Fixed when the dialog opens: a confirmation for one direction must not apply to the other.
   const [{ from, to }] = useState(() => directionOf(scenario));
   const [point, setPoint] = useState(LATEST);
-  const facts = gatherScenarioFacts(scenario, world);
   const [accepted, setAccepted] = useState<string[]>([]);
   const request = { kind: 'Failover', from, recoveryPoint: point } as const;
   const { empty = [] } = expectedRefusal(facts, request) ?? {};
@@ -128,6 +121,9 @@ function FailoverCost({ facts, point, onPoint, mustChoose }: CostProps) {
   const lastGood = keptPoints(status).map((kept) =>
     failoverPointUpTo(kept, status.recoveryPoints ?? [], status, preview.to),
   );
+  const options = newestFirst(status.recoveryPoints ?? []).map(
+    (one) => [one.name, describePoint(one, facts, lastGood.includes(one.name))] as const,
+  );
   const denied = findCondition(status.conditions ?? [], 'AutomaticFailover');
   return (
     <>
@@ -150,14 +146,7 @@ function FailoverCost({ facts, point, onPoint, mustChoose }: CostProps) {
       )}
       <label class="field">
         <span>Recovery point</span>
-        <select value={point} onChange={(event) => onPoint(event.currentTarget.value)}>
-          <option value="latest">Latest verified</option>
-          {newestFirst(status.recoveryPoints ?? []).map((candidate) => (
-            <option key={candidate.name} value={candidate.name}>
-              {describePoint(candidate, facts, lastGood.includes(candidate.name))}
-            </option>
-          ))}
-        </select>
+        <Select value={point} onValue={onPoint} options={[[LATEST, 'Latest verified'], ...options]} />
       </label>
       {preview.point !== undefined && (
         <State mark={OUTCOME_MARKS[prediction.outcome]}>

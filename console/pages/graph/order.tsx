@@ -1,24 +1,19 @@
 /** The section with a scenario's units and their recovery order, as of the latest recovery point. */
+
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { newestFirst } from '../../../src/domain/data/points/point-order.ts';
 import { omissionText } from '../../../src/domain/graph/render/record.ts';
 import { directionOf, type ScenarioObject } from '../../../src/domain/records/scenario/facts.ts';
 import { executionsOf } from '../../live/executions.ts';
 import { type GraphAnswer, graphOf } from '../../live/published.ts';
-import { useLive } from '../../live/use-live.ts';
-import type { World } from '../../live/world.ts';
+import { useLive, useWorld } from '../../live/use-live.ts';
 import { count } from '../../parts/names.ts';
 import { Notice, Paragraphs } from '../../parts/notice.tsx';
 import { CollapsibleSection } from '../../parts/section.tsx';
 import { Graph } from './graph.tsx';
 import { slowestPath } from './slowest-path.ts';
 
-interface Props {
-  readonly scenario: ScenarioObject;
-  readonly world: World;
-}
-
-export function Order({ scenario, world }: Props) {
+export function Order({ scenario }: { scenario: ScenarioObject }) {
   const { graph } = scenario.status;
   const warnings = graph?.warnings?.length ?? 0;
   const summary =
@@ -27,13 +22,14 @@ export function Order({ scenario, world }: Props) {
       : `${count(graph.units, 'unit')}, ${count(graph.edges, 'dependency', 'dependencies')}${warnings === 0 ? '' : `, ${count(warnings, 'warning')}`}`;
   return (
     <CollapsibleSection id="order" title="Recovery order" summary={summary}>
-      <OrderContent scenario={scenario} world={world} />
+      <OrderContent scenario={scenario} />
     </CollapsibleSection>
   );
 }
 
 /** A separate component, so that the graph is fetched only once the section is expanded. */
-function OrderContent({ scenario, world }: Props) {
+function OrderContent({ scenario }: { scenario: ScenarioObject }) {
+  const world = useWorld();
   const answer = useGraph(scenario);
   const { graph } = scenario.status;
   const record = answer?.kind === 'graph' ? answer.record : undefined;

@@ -1,18 +1,14 @@
 /** The graph as a layered diagram, with the first units on the left. */
+
 import type { TargetedKeyboardEvent } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { GraphRecord } from '../../../src/domain/graph/render/record.ts';
 import { type Drawing, link, nearest } from './drawing.ts';
 import type { ToDraw } from './sketch.ts';
-import { type Choice, useFocusOn } from './use-choice.ts';
+import type { ViewProps } from './use-choice.ts';
+import { useFocusOn } from './use-choice.ts';
 
-interface Props {
-  readonly record: GraphRecord;
-  readonly matches: ReadonlySet<string> | undefined;
-  readonly choice: Choice;
-}
-
-export function Picture({ record, matches, choice }: Props) {
+export function Picture({ record, matches, choice }: ViewProps) {
   const drawing = useDrawing({ record, open: choice.open });
   const root = useFocusOn(choice.wanted);
   return (
@@ -28,7 +24,7 @@ export function Picture({ record, matches, choice }: Props) {
   );
 }
 
-function Sheet({ drawing, record, matches, choice }: Props & { readonly drawing: Drawing }) {
+function Sheet({ drawing, record, matches, choice }: ViewProps & { readonly drawing: Drawing }) {
   const { width, height, frames, lines } = drawing;
   return (
     <div
@@ -72,7 +68,7 @@ function linesOf(unit: string | undefined, { edges }: GraphRecord, { boxes }: Dr
   return [...new Set(paths)];
 }
 
-type BoxesProps = Pick<Props, 'matches' | 'choice'> & { readonly drawing: Drawing };
+type BoxesProps = Pick<ViewProps, 'matches' | 'choice'> & { readonly drawing: Drawing };
 
 function Boxes({ drawing: { boxes }, matches, choice }: BoxesProps) {
   // A roving tabindex: Tab stops here once, and the arrow keys move to the nearest box.

@@ -2,8 +2,9 @@
  * Decides the content of a graph diagram: a box for each unit or collapsed namespace, and the edges between them.
  * layout.ts computes the positions. Pure.
  */
+
 import type { Needs } from '../../../src/domain/graph/ordering/topology.ts';
-import { stronglyConnectedComponents } from '../../../src/domain/graph/ordering/topology.ts';
+import { needsBetween, stronglyConnectedComponents } from '../../../src/domain/graph/ordering/topology.ts';
 import type { GraphRecord } from '../../../src/domain/graph/render/record.ts';
 import { count, partsOf } from '../../parts/names.ts';
 
@@ -100,16 +101,6 @@ function boxWith(
     units,
     isOnLongestPath: units.some((unit) => path.has(unit)),
   };
-}
-
-/** @param placeOf the box or group that shows a unit, or undefined if it is not shown */
-function needsBetween(edges: GraphRecord['edges'], placeOf: (unit: string) => string | undefined): Needs {
-  const needs = new Map<string, Set<string>>();
-  for (const edge of edges) {
-    const [from, to] = [placeOf(edge.from), placeOf(edge.to)];
-    if (from !== undefined && to !== undefined && from !== to) needs.getOrInsert(from, new Set()).add(to);
-  }
-  return new Map([...needs].map(([from, all]) => [from, [...all]]));
 }
 
 /** Returns a key that is equal for boxes with the same neighbours. */

@@ -17,6 +17,13 @@ export interface Choice {
   readonly wanted: { current: string | undefined };
 }
 
+/** What the diagram and the list show. */
+export interface ViewProps {
+  readonly record: GraphRecord;
+  readonly matches: ReadonlySet<string> | undefined;
+  readonly choice: Choice;
+}
+
 /** With more units than this, the diagram starts with its namespaces collapsed. */
 const MAX_EXPANDED_UNITS = 40;
 

@@ -1,9 +1,10 @@
 /** The scenario list: under each cause the states that it led to, each explained once. Long groups are shortened. */
+
 import { useMemo, useState } from 'preact/hooks';
-import type { Instant } from '../../../src/domain/base/time.ts';
 import { directionOf, scenarioKeyOf } from '../../../src/domain/records/scenario/facts.ts';
 import { type Advice, type Cause, groupByCause } from '../../../src/domain/views/overview/causes.ts';
 import type { AssessedScenario, ScenarioLine } from '../../../src/domain/views/overview/overview.ts';
+import { useNow } from '../../live/use-live.ts';
 import type { World } from '../../live/world.ts';
 import { Button } from '../../parts/button.tsx';
 import { Search } from '../../parts/field.tsx';
@@ -51,18 +52,7 @@ export function Scenarios({ causes, world }: { causes: readonly Cause[]; world: 
           <Table label={title ?? 'Scenarios by urgency'} class="scenarios" head={HEAD}>
             {consequences.flatMap(({ urgency, state, advice }) =>
               advice.map((one, index) => (
-                <Group
-                  key={`${urgency} ${state} ${index}`}
-                  advice={one}
-                  first={
-                    query !== ''
-                      ? INITIAL_SEARCH_RESULTS
-                      : title === undefined
-                        ? INITIAL_ROWS
-                        : INITIAL_OUTAGE_ROWS
-                  }
-                  now={world.now}
-                />
+                <Group key={`${urgency} ${state} ${index}`} advice={one} first={initialRows(query, title)} />
               )),
             )}
           </Table>
@@ -72,12 +62,15 @@ export function Scenarios({ causes, world }: { causes: readonly Cause[]; world: 
   );
 }
 
+const initialRows = (query: string, outage: string | undefined): number =>
+  query !== '' ? INITIAL_SEARCH_RESULTS : outage === undefined ? INITIAL_ROWS : INITIAL_OUTAGE_ROWS;
+
 const matchesQuery = ({ scenario: { namespace, name, spec } }: AssessedScenario, query: string): boolean =>
   [name, namespace, spec.source.region, spec.recovery.region, ...spec.resources.namespaces].some((text) =>
     text.toLowerCase().includes(query),
   );
 
-function Group({ advice, first, now }: { advice: Advice; first: number; now: Instant }) {
+function Group({ advice, first }: { advice: Advice; first: number }) {
   const [more, setMore] = useState(0);
   const lines = advice.scenarios;
   // Two more rows take no more space than the button.
@@ -91,7 +84,7 @@ function Group({ advice, first, now }: { advice: Advice; first: number; now: Ins
         </th>
       </tr>
       {lines.slice(0, shown).map((one) => (
-        <ScenarioRow key={scenarioKeyOf(one.line)} one={one} now={now} />
+        <ScenarioRow key={scenarioKeyOf(one.line)} one={one} />
       ))}
       {next > 0 && (
         <tr role="row" class="more">
@@ -129,18 +122,14 @@ function Explanation({ advice: { scenarios, why, next } }: { advice: Advice }) {
   );
 }
 
-interface Props {
-  readonly one: AssessedScenario;
-  readonly now: Instant;
-}
-
 /**
  * One row of the scenario list: data loss, recovery time, last DR test and next action.
  * Memoized, because few of many scenarios change from one second to the next.
  */
-const ScenarioRow = ({ one, now }: Props) => useMemo(() => <Columns one={one} now={now} />, [one, now]);
+const ScenarioRow = ({ one }: { one: AssessedScenario }) =>
+  useMemo(() => <Columns {...one} />, [one, useNow()]);
 
-const Columns = ({ one: { scenario, line }, now }: Props) => (
+const Columns = ({ scenario, line }: AssessedScenario) => (
   <Row class={URGENCY_MARKS[line.urgency]}>
     <RowName>
       <a href={scenarioHref(line)}>{line.name}</a>{' '}
@@ -155,7 +144,7 @@ const Columns = ({ one: { scenario, line }, now }: Props) => (
       <ExpectedRecoveryTime figures={line} />
     </Cell>
     <Cell label="Last DR test" class="figure">
-      <LastPassedTest line={line} now={now} />
+      <LastPassedTest line={line} />
     </Cell>
     <Cell class="do">
       <Next line={line} />

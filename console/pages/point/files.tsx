@@ -8,7 +8,7 @@ import { Button } from '../../parts/button.tsx';
 import { size } from '../../parts/names.ts';
 import { ErrorMessage } from '../../parts/notice.tsx';
 import { saveFile } from '../../parts/save-file.ts';
-import { Cell, CompactTable, Row, RowName } from '../../parts/table.tsx';
+import { CompactTable } from '../../parts/table.tsx';
 import { formatTimestamps } from '../../parts/timestamp.ts';
 import type { PointActions } from './actions.ts';
 
@@ -37,6 +37,7 @@ export function Files({ entry, isDeleted, inspect, confirm }: Props) {
     });
   const download = (path: string, name = nameOf(path)): void =>
     run(async () => saveFile(name, await inspect({ action: 'Download', pvc, path })));
+  const putBack = (path: string): void => confirm({ objects: [entry.claim], path });
   useEffect(() => list('/'), []);
   return (
     <>
@@ -53,33 +54,30 @@ export function Files({ entry, isDeleted, inspect, confirm }: Props) {
         </span>
       </div>
       <ErrorMessage text={refusal} />
-      <CompactTable label="Files" head={['Name', 'Size', 'Modified', 'Actions']}>
-        {files.slice(0, MAX_ROWS).map(({ path, type, size: bytes, mtime, target }) => (
-          <Row key={path}>
-            <RowName>
-              <Button
-                variant="plain"
-                onClick={() => (type === 'dir' || type === 'symlink' ? list(path) : download(path))}
-              >
-                <bdi>{`${nameOf(path)}${type === 'dir' ? '/' : ''}${target === undefined ? '' : ` → ${target}`}`}</bdi>
+      <CompactTable
+        label="Files"
+        rows={files.slice(0, MAX_ROWS)}
+        rowKey={({ path }) => path}
+        last="buttons"
+        columns={{
+          Name: ({ path, type, target }) => (
+            <Button
+              variant="plain"
+              onClick={() => (type === 'dir' || type === 'symlink' ? list : download)(path)}
+            >
+              <bdi>{`${nameOf(path)}${type === 'dir' ? '/' : ''}${target === undefined ? '' : ` → ${target}`}`}</bdi>
+            </Button>
+          ),
+          Size: (file) => (file.type === 'file' ? size(file.size) : '–'),
+          Modified: ({ mtime }) => formatTimestamps(mtime),
+          Actions: ({ path }) =>
+            !isDeleted && (
+              <Button variant="plain" aria-label={`Put back ${nameOf(path)}`} onClick={() => putBack(path)}>
+                Put back…
               </Button>
-            </RowName>
-            <Cell label="Size">{type === 'file' ? size(bytes) : '–'}</Cell>
-            <Cell label="Modified">{formatTimestamps(mtime)}</Cell>
-            <Cell>
-              {!isDeleted && (
-                <Button
-                  variant="plain"
-                  aria-label={`Put back ${nameOf(path)}`}
-                  onClick={() => confirm({ objects: [entry.claim], path })}
-                >
-                  Put back…
-                </Button>
-              )}
-            </Cell>
-          </Row>
-        ))}
-      </CompactTable>
+            ),
+        }}
+      />
       {files.length > MAX_ROWS && (
         <p class="quiet">
           Showing {MAX_ROWS} of {files.length}. <code>kubectl dr files</code> lists all.

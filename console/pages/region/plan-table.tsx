@@ -1,5 +1,5 @@
 /** The scenarios of a region in their order, with a checkbox each. */
-import { firstFew } from '../../../src/domain/base/first-few.ts';
+
 import { describeLoss } from '../../../src/domain/executions/protection/loss.ts';
 import type { LeftOutScenario } from '../../../src/domain/records/scenario/ownership-states.ts';
 import type { PlannedScenario } from '../../../src/domain/views/region/plan.ts';
@@ -7,10 +7,10 @@ import { Checkbox } from '../../parts/field.tsx';
 import { count } from '../../parts/names.ts';
 import { Message } from '../../parts/notice.tsx';
 import { State } from '../../parts/state.tsx';
-import { Cell, CompactTable, Row, RowName } from '../../parts/table.tsx';
+import { CompactTable } from '../../parts/table.tsx';
 import { span } from '../../parts/timestamp.ts';
 import { type SharedNote, shareNotes } from './recovery-layout.ts';
-import { type Note, plannedRow } from './recovery-rows.ts';
+import { describeState, type Note, plannedRow } from './recovery-rows.ts';
 
 interface Props {
   readonly scenarios: readonly PlannedScenario[];
@@ -36,27 +36,24 @@ export function PlanTable({ scenarios, selection: { except, onToggle } }: Props)
       <CompactTable
         label="Scenarios in order"
         class="failovers"
-        head={['Scenario', 'Ready in', 'Data loss', 'Notes']}
-      >
-        {rows.map(({ key, predicted, loss, after, mark, state, notes }) => (
-          <Row key={key}>
-            <RowName>
-              <Checkbox class="pick" checked={!except.includes(key)} onChange={() => onToggle(key)}>
-                {key}
-              </Checkbox>
-            </RowName>
-            <Cell label="Ready in">{predicted === undefined ? '–' : span(predicted.to)}</Cell>
-            <Cell label="Data loss">{loss === undefined ? '–' : describeLoss(loss, span)}</Cell>
-            <Cell class="wide">
-              <State mark={mark}>
-                {state}
-                {after.length > 0 && `, after ${firstFew(after, 3)}`}
-              </State>
-              <Notes notes={notes} />
-            </Cell>
-          </Row>
-        ))}
-      </CompactTable>
+        rows={rows}
+        rowKey={({ key }) => key}
+        columns={{
+          Scenario: ({ key }) => (
+            <Checkbox class="pick" checked={!except.includes(key)} onChange={() => onToggle(key)}>
+              {key}
+            </Checkbox>
+          ),
+          'Ready in': ({ predicted }) => (predicted === undefined ? '–' : span(predicted.to)),
+          'Data loss': ({ loss }) => (loss === undefined ? '–' : describeLoss(loss, span)),
+          Notes: (row) => (
+            <>
+              <State mark={row.mark}>{describeState(row)}</State>
+              <Notes notes={row.notes} />
+            </>
+          ),
+        }}
+      />
     </>
   );
 }

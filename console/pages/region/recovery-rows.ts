@@ -2,6 +2,7 @@
 
 import type { StepStatus } from '../../../src/api/v1alpha1/dr-execution.ts';
 import { findCondition } from '../../../src/domain/base/conditions.ts';
+import { firstFew } from '../../../src/domain/base/first-few.ts';
 import { type Instant, type Millis, millis } from '../../../src/domain/base/time.ts';
 import type { Loss } from '../../../src/domain/executions/protection/loss.ts';
 import { reportedLoss } from '../../../src/domain/executions/report/report-loss.ts';
@@ -43,6 +44,9 @@ export interface RecoveryRow {
   readonly loss?: Loss | undefined;
   readonly notes: readonly Note[];
 }
+
+export const describeState = ({ state, after }: RecoveryRow): string =>
+  after.length === 0 ? state : `${state}, after ${firstFew(after, 3)}`;
 
 export function plannedRow(planned: PlannedScenario): RecoveryRow {
   const { key, after, outcome, basis, blocker, data, warnings, loss } = planned;

@@ -5,7 +5,6 @@
 
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
-import { firstFew } from '../../../src/domain/base/first-few.ts';
 import { type Millis, millis } from '../../../src/domain/base/time.ts';
 import { describeLoss, totalOf } from '../../../src/domain/executions/protection/loss.ts';
 import { Toggle } from '../../parts/button.tsx';
@@ -27,6 +26,7 @@ import {
   shareNotes,
 } from './recovery-layout.ts';
 import type { Interval, RecoveryRow } from './recovery-rows.ts';
+import { describeState } from './recovery-rows.ts';
 
 const SERIES = { predicted: 'Predicted', actual: 'Actual' } as const;
 
@@ -181,10 +181,7 @@ const ScenarioBar = ({ row, connectors, chart }: BarProps) => (
   <div role="row" class={`is-${row.mark}`}>
     <span role="rowheader">
       <Icon mark={row.mark} /> <a href={row.href}>{row.key}</a>{' '}
-      <span class="quiet">
-        {row.state}
-        {row.after.length > 0 && `, after ${firstFew(row.after, 3)}`}
-      </span>
+      <span class="quiet">{describeState(row)}</span>
     </span>
     <div role="cell" class="lane">
       {connectors?.lines.map(({ at, part }, index) => (

@@ -1,4 +1,5 @@
 /** The page of a region: what would return after its failure, what is not protected, and the operations on all of it. */
+
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import { hasEnded } from '../../../src/domain/records/journal/ended.ts';
 import { moves } from '../../../src/domain/records/journal/plan-kind.ts';
@@ -18,10 +19,10 @@ import type { World } from '../../live/world.ts';
 import { Button } from '../../parts/button.tsx';
 import { Problem } from '../../parts/field.tsx';
 import { Ago } from '../../parts/figures.tsx';
-import { Paragraphs } from '../../parts/notice.tsx';
+import { Message, Paragraphs } from '../../parts/notice.tsx';
 import { Section, Title } from '../../parts/section.tsx';
 import { State } from '../../parts/state.tsx';
-import { Cell, CompactTable, MessageCell, Row, RowName } from '../../parts/table.tsx';
+import { CompactTable } from '../../parts/table.tsx';
 import { executionHref } from '../../route.ts';
 import { Outcome } from '../execution/outcome.tsx';
 import { History } from '../scenario/history.tsx';
@@ -101,21 +102,18 @@ export function Region({ name }: { name: string }) {
       <Section id="coverage" title="Coverage">
         <Problem id="policies" text={problem} />
         {problem === undefined && <Paragraphs texts={describeCoverageOf(name, policies, world.now)} />}
-        {entries.length > 0 && (
-          <CompactTable label="Namespaces and PVCs that are not protected" head={['Name', 'State', 'Cause']}>
-            {entries.map((entry) => (
-              <Row key={entry.name}>
-                <RowName>{entry.name}</RowName>
-                <Cell label="State">
-                  <State mark={entry.state === 'Ignored' ? 'none' : 'warn'}>{entry.state}</State>
-                </Cell>
-                <MessageCell text={entry.message} />
-              </Row>
-            ))}
-          </CompactTable>
-        )}
+        <CompactTable
+          label="Namespaces and PVCs that are not protected"
+          rows={entries}
+          rowKey={({ name }) => name}
+          columns={{
+            Name: ({ name: entry }) => entry,
+            State: ({ state }) => <State mark={state === 'Ignored' ? 'none' : 'warn'}>{state}</State>,
+            Cause: ({ message }) => <Message text={message} />,
+          }}
+        />
       </Section>
-      {executions.length > 0 && <History executions={executions} now={world.now} />}
+      {executions.length > 0 && <History executions={executions} />}
       {open && (
         <GroupDialog
           request={requestOf(open[0])}
@@ -161,7 +159,7 @@ function LastRecovery({ region, groups, world }: Props) {
     return (
       <RecoveryTimeline id="recovery" title="Failovers in the last outage" rows={separate.rows}>
         <p class="outcome">
-          Times count from when {region} was marked Failed, <Ago at={separate.since} now={world.now} />
+          Times count from when {region} was marked Failed, <Ago at={separate.since} />
         </p>
       </RecoveryTimeline>
     );
@@ -170,7 +168,7 @@ function LastRecovery({ region, groups, world }: Props) {
   return (
     <RecoveryTimeline id="recovery" title={title} rows={groupRows(group, world)}>
       <p class="outcome">
-        <Outcome execution={group} />, started <Ago at={group.status.startedAt} now={world.now} />.{' '}
+        <Outcome execution={group} />, started <Ago at={group.status.startedAt} />.{' '}
         <a href={executionHref(group)}>{running ? 'View and control' : 'View report'}</a>
       </p>
     </RecoveryTimeline>

@@ -15,6 +15,7 @@ import type { World } from '../../live/world.ts';
 import { Button } from '../../parts/button.tsx';
 import { useTypedName } from '../../parts/confirmation.tsx';
 import { Dialog } from '../../parts/dialog.tsx';
+import { NO_CHOICE, Select } from '../../parts/field.tsx';
 import { formatMessage } from '../../parts/names.ts';
 import { Messages } from '../../parts/notice.tsx';
 
@@ -71,6 +72,7 @@ function ActivateDialog({ scenario, preview, blockerFor, onClose, onRequested }:
   // Fixed when the dialog opens: the confirmation must not apply after another move.
   const [epoch] = useState(preview.epoch);
   const [region, setRegion] = useState('');
+  const options = preview.regions.toSorted().map((one) => [one, one] as const);
   const typed = useTypedName(name);
   const { run, refusal } = useAction();
   const disabledReason =
@@ -101,12 +103,7 @@ function ActivateDialog({ scenario, preview, blockerFor, onClose, onRequested }:
       </p>
       <label class="field">
         <span>Active region</span>
-        <select value={region} onChange={(event) => setRegion(event.currentTarget.value)}>
-          <option value="">Choose…</option>
-          {preview.regions.toSorted().map((option) => (
-            <option key={option}>{option}</option>
-          ))}
-        </select>
+        <Select value={region} onValue={setRegion} options={[NO_CHOICE, ...options]} />
       </label>
       <Messages
         aria-live="polite"

@@ -3,20 +3,22 @@
  * data first.
  */
 
+import type { ComponentChildren } from 'preact';
 import type { ReplicatorStatus } from '../../../src/api/v1alpha1/dr-scenario-replicators.ts';
 import type { Consistency, RetainedVolume } from '../../../src/api/v1alpha1/dr-scenario-volumes.ts';
 import { describeProgress } from '../../../src/domain/base/progress.ts';
-import type { Instant } from '../../../src/domain/base/time.ts';
 import { preparationNotes } from '../../../src/domain/data/databases/guarantee.ts';
 import { describeLag } from '../../../src/domain/data/replicators/lag.ts';
 import { describeRetained } from '../../../src/domain/executions/deletion/may-delete.ts';
 import type { VolumeLine } from '../../../src/domain/views/overview/overview.ts';
+import { useNow } from '../../live/use-live.ts';
 import { Ago } from '../../parts/figures.tsx';
 import { count, partsOf } from '../../parts/names.ts';
 import { Message } from '../../parts/notice.tsx';
 import { CollapsibleSection } from '../../parts/section.tsx';
+import type { Mark } from '../../parts/state.tsx';
 import { State } from '../../parts/state.tsx';
-import { Cell, CompactTable, Row, RowName } from '../../parts/table.tsx';
+import { CompactTable, Named } from '../../parts/table.tsx';
 
 const CONSISTENCY: Readonly<Record<Consistency, string>> = {
   Stopped: 'Copied while unused',
@@ -33,72 +35,61 @@ function summarize(volumes: readonly VolumeLine[]): string {
   return `${count(volumes.length, 'PVC')}${atRisk === 0 ? '' : `, ${atRisk} not protected`}`;
 }
 
-interface Props {
-  readonly volumes: readonly VolumeLine[];
-  readonly now: Instant;
-}
-
-export const Pvcs = ({ volumes, now }: Props) => (
+export const Pvcs = ({ volumes }: { volumes: readonly VolumeLine[] }) => (
   <CollapsibleSection
     summary={summarize(volumes)}
     needsAttention={volumes.some((volume) => isAtRisk(volume) || volume.transfers.length > 0)}
     id="claims"
     title="PVCs"
   >
-    {volumes.length === 0 ? (
-      <p class="empty">The latest recovery point has no PVCs.</p>
-    ) : (
-      <CompactTable label="PVCs and their replication" head={['PVC', 'Replication', 'Data as of', 'Details']}>
-        {volumes.map((volume) => (
-          <Claim key={volume.claim} volume={volume} now={now} />
-        ))}
-      </CompactTable>
-    )}
+    <CompactTable
+      label="PVCs and their replication"
+      rows={volumes}
+      rowKey={({ claim }) => claim}
+      empty="The latest recovery point has no PVCs."
+      columns={VOLUME_COLUMNS}
+    />
   </CollapsibleSection>
 );
 
-function Claim({ volume, now }: Omit<Props, 'volumes'> & { readonly volume: VolumeLine }) {
-  const { claim, instant, reason, consistency, prefill, readBack, unprotected, transfers } = volume;
-  const { namespace, name } = partsOf(claim);
-  const why = unprotected?.message ?? reason;
-  return (
-    <Row>
-      <RowName>
-        <b>{name}</b> <span class="quiet">{namespace}</span>
-      </RowName>
-      <Cell label="Replication">
-        <Data volume={volume} />
-        {consistency !== undefined && <div class="quiet">{CONSISTENCY[consistency]}</div>}
-        {preparationNotes(volume).map((note) => (
-          <div key={note} class="quiet">
-            {note}
-          </div>
-        ))}
-      </Cell>
-      <Cell label="Data as of">
-        {instant === undefined ? <span class="quiet">–</span> : <Ago at={instant} now={now} />}
-        {prefill?.asOf !== undefined && (
-          <div class="quiet">
-            Pre-filled: <Ago at={prefill.asOf} now={now} />
-          </div>
-        )}
-        {readBack?.at !== undefined && (
-          <div class="quiet">
-            Read back: <Ago at={readBack.at} now={now} />
-          </div>
-        )}
-      </Cell>
-      <Cell class="wide">
-        {why !== undefined && <Message text={why} />}
-        {transfers.map((transfer) => (
-          <div key={transfer.operation}>
-            <State mark="busy">{`${transfer.operation} in ${transfer.region}: ${describeProgress(transfer)}`}</State>
-          </div>
-        ))}
-      </Cell>
-    </Row>
+const VOLUME_COLUMNS: Readonly<Record<string, (volume: VolumeLine) => ComponentChildren>> = {
+  PVC: ({ claim }) => <Named name={partsOf(claim).name} about={partsOf(claim).namespace} />,
+  Replication: (volume) => (
+    <>
+      <Data volume={volume} />
+      {volume.consistency !== undefined && <div class="quiet">{CONSISTENCY[volume.consistency]}</div>}
+      {preparationNotes(volume).map((note) => (
+        <div key={note} class="quiet">
+          {note}
+        </div>
+      ))}
+    </>
+  ),
+  'Data as of': ({ instant, prefill, readBack }) => (
+    <>
+      {instant === undefined ? <span class="quiet">–</span> : <Ago at={instant} />}
+      <Since label="Pre-filled" at={prefill?.asOf} />
+      <Since label="Read back" at={readBack?.at} />
+    </>
+  ),
+  Details: ({ unprotected, reason = '', transfers }) => (
+    <>
+      <Message text={unprotected?.message ?? reason} />
+      {transfers.map((transfer) => (
+        <div key={transfer.operation}>
+          <State mark="busy">{`${transfer.operation} in ${transfer.region}: ${describeProgress(transfer)}`}</State>
+        </div>
+      ))}
+    </>
+  ),
+};
+
+const Since = ({ label, at }: { label: string; at: string | undefined }) =>
+  at === undefined ? null : (
+    <div class="quiet">
+      {label}: <Ago at={at} />
+    </div>
   );
-}
 
 function Data({ volume: { strategy, hasData, unprotected } }: { volume: VolumeLine }) {
   if (strategy === undefined) return <State mark="wait">Initial copy</State>;
@@ -126,38 +117,33 @@ const isHealthy = ({ state, warning }: ReplicatorStatus): boolean =>
   state === 'Replicating' && warning === undefined;
 
 /** The replicators of a scenario, with their lag. */
-export const Replicators = ({
-  replicators,
-  now,
-}: {
-  replicators: readonly ReplicatorStatus[];
-  now: Instant;
-}) =>
-  replicators.length === 0 ? null : (
+export function Replicators({ replicators }: { replicators: readonly ReplicatorStatus[] }) {
+  const now = useNow();
+  const markOf = (one: ReplicatorStatus): Mark =>
+    isHealthy(one) ? 'ok' : one.state === 'Initializing' ? 'wait' : 'warn';
+  return replicators.length === 0 ? null : (
     <CollapsibleSection
       summary={replicators.map((status) => `${status.name}: lag ${describeLag(status, now)}`).join(', ')}
       needsAttention={!replicators.every(isHealthy)}
       id="replicators"
       title="Replicators"
     >
-      <CompactTable label="Replicators and their lag" head={['Replicator', 'State', 'Lag', 'Details']}>
-        {replicators.map((status) => (
-          <Row key={status.name}>
-            <RowName>
-              <b>{status.name}</b> <span class="quiet">{status.method}</span>
-            </RowName>
-            <Cell label="State">
-              <State mark={isHealthy(status) ? 'ok' : status.state === 'Initializing' ? 'wait' : 'warn'}>
-                {status.state}
-              </State>
-            </Cell>
-            <Cell label="Lag">{describeLag(status, now)}</Cell>
-            <Cell class="wide">
-              <Message text={status.warning?.message ?? status.message} />
-              {status.history !== undefined && <div class="quiet">History: {status.history}</div>}
-            </Cell>
-          </Row>
-        ))}
-      </CompactTable>
+      <CompactTable
+        label="Replicators and their lag"
+        rows={replicators}
+        rowKey={({ name }) => name}
+        columns={{
+          Replicator: ({ name, method }) => <Named name={name} about={method} />,
+          State: (one) => <State mark={markOf(one)}>{one.state}</State>,
+          Lag: (one) => describeLag(one, now),
+          Details: ({ warning, message, history }) => (
+            <>
+              <Message text={warning?.message ?? message} />
+              {history !== undefined && <div class="quiet">History: {history}</div>}
+            </>
+          ),
+        }}
+      />
     </CollapsibleSection>
   );
+}

@@ -2,8 +2,9 @@
 
 import type { DivergenceStatus } from '../../../src/api/v1alpha1/dr-scenario-fencing.ts';
 import { findCondition } from '../../../src/domain/base/conditions.ts';
-import { fromRfc3339, type Instant, millis } from '../../../src/domain/base/time.ts';
+import { fromRfc3339, millis } from '../../../src/domain/base/time.ts';
 import { type ScenarioObject, specOf } from '../../../src/domain/records/scenario/facts.ts';
+import { useNow } from '../../live/use-live.ts';
 import { Fact, Facts } from '../../parts/figures.tsx';
 import { count } from '../../parts/names.ts';
 import { Messages, Paragraph } from '../../parts/notice.tsx';
@@ -12,7 +13,7 @@ import { exact, span } from '../../parts/timestamp.ts';
 
 const FENCE_STATES = { Closing: 'Fencing in progress', Closed: 'Fenced', Open: 'Not fenced' } as const;
 
-export function Fencing({ scenario, now }: { scenario: ScenarioObject; now: Instant }) {
+export function Fencing({ scenario }: { scenario: ScenarioObject }) {
   const { status } = scenario;
   const { gates = [], conditions = [], divergence } = status;
   const fenced = findCondition(conditions, 'Fenced');
@@ -39,12 +40,13 @@ export function Fencing({ scenario, now }: { scenario: ScenarioObject; now: Inst
           </Fact>
         ))}
       </Facts>
-      {divergence !== undefined && <Divergence divergence={divergence} now={now} />}
+      {divergence !== undefined && <Divergence divergence={divergence} />}
     </CollapsibleSection>
   );
 }
 
-function Divergence({ divergence, now }: { divergence: DivergenceStatus; now: Instant }) {
+function Divergence({ divergence }: { divergence: DivergenceStatus }) {
+  const now = useNow();
   const { region, since, overlapMillis, objects, changes, claims, file } = divergence;
   const at = (time: string): string => `${exact(fromRfc3339(time) ?? now, now)} UTC`;
   const listed = [...changes, ...claims.map((claim) => `may have newer data: ${claim}`)];

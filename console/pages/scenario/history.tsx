@@ -1,6 +1,5 @@
 /** The executions of a scenario, newest first, and its last DR test. */
 import { useState } from 'preact/hooks';
-import type { Instant } from '../../../src/domain/base/time.ts';
 import { hasEnded } from '../../../src/domain/records/journal/ended.ts';
 import { isDrTest } from '../../../src/domain/records/journal/plan-kind.ts';
 import type { ConsoleExecution } from '../../live/executions.ts';
@@ -8,15 +7,14 @@ import { Button } from '../../parts/button.tsx';
 import { Ago } from '../../parts/figures.tsx';
 import { formatMessage } from '../../parts/names.ts';
 import { CollapsibleSection } from '../../parts/section.tsx';
-import { Cell, CompactTable, Row, RowName } from '../../parts/table.tsx';
+import { CompactTable } from '../../parts/table.tsx';
 import { formatTimestamps } from '../../parts/timestamp.ts';
 import { executionHref } from '../../route.ts';
 import { Checks, Lost, Outcome, RecoveryTime } from '../execution/outcome.tsx';
 
 const INITIAL_ROWS = 8;
-const HEAD = ['Execution', 'Result', 'Data loss (RPO)', 'Recovery time (RTO)', 'Reason'];
 
-export function History({ executions, now }: { executions: readonly ConsoleExecution[]; now: Instant }) {
+export function History({ executions }: { executions: readonly ConsoleExecution[] }) {
   const [isAll, setAll] = useState(false);
   const shown = isAll ? executions : executions.slice(0, INITIAL_ROWS);
   return (
@@ -25,15 +23,26 @@ export function History({ executions, now }: { executions: readonly ConsoleExecu
       id="history"
       title="Executions"
     >
-      {shown.length === 0 ? (
-        <p class="empty">None yet.</p>
-      ) : (
-        <CompactTable label="Executions" head={HEAD}>
-          {shown.map((execution) => (
-            <Execution key={execution.name} execution={execution} now={now} />
-          ))}
-        </CompactTable>
-      )}
+      <CompactTable
+        label="Executions"
+        rows={shown}
+        rowKey={({ name }) => name}
+        empty="None yet."
+        columns={{
+          Execution: (execution) => (
+            <>
+              <a href={executionHref(execution)}>{execution.name}</a>
+              <span class="reason">
+                <Ago at={execution.createdAt} />
+              </span>
+            </>
+          ),
+          Result: (execution) => <Outcome execution={execution} />,
+          'Data loss (RPO)': ({ status }) => <Lost status={status} />,
+          'Recovery time (RTO)': ({ status }) => <RecoveryTime status={status} />,
+          Reason: ({ spec }) => <bdi>{formatTimestamps(spec.reason)}</bdi>,
+        }}
+      />
       {shown.length < executions.length && (
         <Button variant="plain" onClick={() => setAll(true)}>{`Show all ${executions.length}`}</Button>
       )}
@@ -41,31 +50,8 @@ export function History({ executions, now }: { executions: readonly ConsoleExecu
   );
 }
 
-const Execution = ({ execution, now }: { execution: ConsoleExecution; now: Instant }) => (
-  <Row>
-    <RowName>
-      <a href={executionHref(execution)}>{execution.name}</a>
-      <span class="reason">
-        <Ago at={execution.createdAt} now={now} />
-      </span>
-    </RowName>
-    <Cell label="Result">
-      <Outcome execution={execution} />
-    </Cell>
-    <Cell label="Data loss">
-      <Lost status={execution.status} />
-    </Cell>
-    <Cell label="Recovery time">
-      <RecoveryTime status={execution.status} />
-    </Cell>
-    <Cell class="wide">
-      <bdi>{formatTimestamps(execution.spec.reason)}</bdi>
-    </Cell>
-  </Row>
-);
-
 /** The outcome and the checks of the last finished DR test. */
-export function LastTest({ executions, now }: { executions: readonly ConsoleExecution[]; now: Instant }) {
+export function LastTest({ executions }: { executions: readonly ConsoleExecution[] }) {
   const last = executions.find((execution) => isDrTest(execution.spec) && hasEnded(execution));
   return (
     <CollapsibleSection
@@ -91,8 +77,7 @@ export function LastTest({ executions, now }: { executions: readonly ConsoleExec
       ) : (
         <>
           <p class="outcome">
-            Finished <Ago at={last.status.finishedAt} now={now} />{' '}
-            <a href={executionHref(last)}>View report</a>{' '}
+            Finished <Ago at={last.status.finishedAt} /> <a href={executionHref(last)}>View report</a>{' '}
             <bdi class="quiet">{formatMessage(last.status.message ?? '')}</bdi>
           </p>
           {last.status.phase !== 'Refused' && <Checks steps={last.status.steps ?? []} />}

@@ -58,7 +58,7 @@ export function KeyFigures({ facts, line }: { facts: ScenarioFacts; line: Scenar
             proven && <a href={executionHref({ namespace, name: proven.execution })}>View report</a>
           }
         >
-          <LastPassedTest line={line} now={now} />
+          <LastPassedTest line={line} />
         </Fact>
         {!unreplicated && <PvcsWithData scenario={scenario} />}
         <NextCapture status={status} now={now} />

@@ -2,19 +2,19 @@
 import { useEffect, useState } from 'preact/hooks';
 import type { PointStatus } from '../../../src/api/v1alpha1/dr-scenario-points.ts';
 import { firstFew } from '../../../src/domain/base/first-few.ts';
-import { type Instant, parseDuration } from '../../../src/domain/base/time.ts';
+import { parseDuration } from '../../../src/domain/base/time.ts';
 import { newestFirst } from '../../../src/domain/data/points/point-order.ts';
 import { type ScenarioObject, specOf } from '../../../src/domain/records/scenario/facts.ts';
 import { historyOf } from '../../../src/domain/views/overview/figures.ts';
 import { useStart } from '../../live/use-live.ts';
-import type { ConsolePoint, World } from '../../live/world.ts';
+import type { World } from '../../live/world.ts';
 import { Button } from '../../parts/button.tsx';
 import { Ago } from '../../parts/figures.tsx';
 import { count, size } from '../../parts/names.ts';
 import { ErrorMessage } from '../../parts/notice.tsx';
 import { CollapsibleSection } from '../../parts/section.tsx';
 import { State } from '../../parts/state.tsx';
-import { Cell, CompactTable, Row, RowName } from '../../parts/table.tsx';
+import { CompactTable } from '../../parts/table.tsx';
 import { formatTimestamps } from '../../parts/timestamp.ts';
 import { PointDialog } from '../point/point-dialog.tsx';
 import { PointLegend, PointLine } from './point-line.tsx';
@@ -29,19 +29,20 @@ export function Points({ scenario, world }: { scenario: ScenarioObject; world: W
   useEffect(() => document.getElementById(rowId(chosen[0] ?? ''))?.focus(), [chosen]);
   const { recoveryPoints = [], missingPoints = [] } = scenario.status;
   const points = newestFirst(recoveryPoints);
+  const missing = missingPoints.map(({ name }) => name);
   const history = historyOf(scenario.status);
   const kept = new Map(
-    world.points.filter(({ namespace }) => namespace === scenario.namespace).map((one) => [one.name, one]),
+    world.points
+      .filter(({ namespace }) => namespace === scenario.namespace)
+      .map((one) => [one.name, one.keep]),
   );
-  const shown = isAll
-    ? points
-    : points.filter(
-        ({ name }, i) => i < INITIAL_ROWS || kept.get(name)?.keep !== undefined || chosen.includes(name),
-      );
+  const shown = points.filter(
+    ({ name }, i) => isAll || i < INITIAL_ROWS || kept.get(name) !== undefined || chosen.includes(name),
+  );
   return (
     <CollapsibleSection
       summary={`${points.length} retained`}
-      needsAttention={missingPoints.length > 0}
+      needsAttention={missing.length > 0}
       id="points"
       title="Recovery points"
       aside={points.length > 0 && <PointLegend />}
@@ -52,45 +53,52 @@ export function Points({ scenario, world }: { scenario: ScenarioObject; world: W
         <>
           {history && (
             <p class="quiet">
-              The oldest usable point was captured <Ago at={history.since} now={world.now} />. When last
-              measured, the store held about {size(history.bytes)}.
+              The oldest usable point was captured <Ago at={history.since} />. When last measured, the store
+              held about {size(history.bytes)}.
             </p>
           )}
           <PointLine
             points={points}
-            keepOf={(name) => kept.get(name)?.keep}
+            keepOf={(name) => kept.get(name)}
             rpo={parseDuration(specOf(scenario).objectives.rpo)}
             now={world.now}
             onChoose={setChosen}
           />
           <CompactTable
             label="Recovery points"
-            head={['Captured', 'State', 'Data', 'Size', 'Kept', 'Actions']}
-          >
-            {shown.map((point) => (
-              <Point
-                key={point.name}
-                point={point}
-                known={kept.get(point.name)}
-                onOpen={() => setOpened(point)}
-                isChosen={chosen.includes(point.name)}
-                now={world.now}
-              />
-            ))}
-          </CompactTable>
+            rows={shown}
+            rowKey={({ name }) => name}
+            rowClass={({ name }) => (chosen.includes(name) ? 'chosen' : '')}
+            last="buttons"
+            columns={{
+              Captured: ({ name, capturedAt }) => (
+                <>
+                  <span id={rowId(name)} tabIndex={-1}>
+                    <Ago at={capturedAt} />
+                  </span>
+                  <span class="reason">{name}</span>
+                </>
+              ),
+              State: (point) => <Verification {...point} />,
+              Data: (point) => <PvcCount {...point} />,
+              Size: ({ bytes, objects }) => `${size(bytes)}, ${count(objects, 'object')}`,
+              Kept: ({ name }) => <Kept reason={kept.get(name)} />,
+              Actions: (point) => (
+                <Button variant="plain" onClick={() => setOpened(point)}>
+                  Browse or restore…
+                </Button>
+              ),
+            }}
+          />
         </>
       )}
       {shown.length < points.length && (
         <Button variant="plain" onClick={() => setAll(true)}>{`Show all ${points.length}`}</Button>
       )}
-      {missingPoints.length > 0 && (
+      {missing.length > 0 && (
         <p class="over-text">
-          {count(missingPoints.length, 'recovery point is', 'recovery points are')} missing or incomplete in
-          the store:{' '}
-          {firstFew(
-            missingPoints.map(({ name }) => name),
-            3,
-          )}
+          {count(missing.length, 'recovery point is', 'recovery points are')} missing or incomplete in the
+          store: {firstFew(missing, 3)}
         </p>
       )}
       <CaptureButton scenario={scenario} />
@@ -101,67 +109,26 @@ export function Points({ scenario, world }: { scenario: ScenarioObject; world: W
 
 const rowId = (point: string): string => `point-${point}`;
 
-interface PointProps {
-  readonly point: PointStatus;
-  readonly known: ConsolePoint | undefined;
-  readonly isChosen: boolean;
-  readonly onOpen: () => void;
-  readonly now: Instant;
-}
-
-function Point({ point, known, isChosen, onOpen, now }: PointProps) {
-  const { name, capturedAt, claims = 0, claimsWithData = 0, bytes, objects } = point;
-  return (
-    <Row class={isChosen ? 'chosen' : ''}>
-      <RowName>
-        <span id={rowId(name)} tabIndex={-1}>
-          <Ago at={capturedAt} now={now} />
-        </span>
-        <span class="reason">{name}</span>
-      </RowName>
-      <Cell label="State">
-        <Verification point={point} now={now} />
-      </Cell>
-      <Cell label="Data">
-        {claims === 0 ? (
-          <span class="quiet">no PVCs</span>
-        ) : (
-          <State
-            mark={claimsWithData < claims ? 'warn' : 'ok'}
-          >{`${claimsWithData} of ${claims} PVCs`}</State>
-        )}
-      </Cell>
-      <Cell label="Size">
-        {size(bytes)}, {count(objects, 'object')}
-      </Cell>
-      <Cell label="Kept">
-        {known?.keep === undefined ? (
-          <span class="quiet">per retention policy</span>
-        ) : (
-          <bdi>{formatTimestamps(known.keep)}</bdi>
-        )}
-      </Cell>
-      <Cell>
-        <Button variant="plain" onClick={onOpen}>
-          Browse or restore…
-        </Button>
-      </Cell>
-    </Row>
+const PvcCount = ({ claims = 0, claimsWithData = 0 }: PointStatus) =>
+  claims === 0 ? (
+    <span class="quiet">no PVCs</span>
+  ) : (
+    <State mark={claimsWithData < claims ? 'warn' : 'ok'}>{`${claimsWithData} of ${claims} PVCs`}</State>
   );
-}
 
-function Verification({
-  point: { provenAt, verifiedAt, damage },
-  now,
-}: {
-  point: PointStatus;
-  now: Instant;
-}) {
+const Kept = ({ reason }: { reason: string | undefined }) =>
+  reason === undefined ? (
+    <span class="quiet">per retention policy</span>
+  ) : (
+    <bdi>{formatTimestamps(reason)}</bdi>
+  );
+
+function Verification({ provenAt, verifiedAt, damage }: PointStatus) {
   if (damage !== undefined) return <State mark="warn">Damaged</State>;
   if (provenAt !== undefined)
     return (
       <State mark="ok">
-        Tested <Ago at={provenAt} now={now} />
+        Tested <Ago at={provenAt} />
       </State>
     );
   return verifiedAt === undefined ? (

@@ -64,7 +64,7 @@ export function Scenario({ namespace, name, isDialogOpen }: Props) {
         </div>
         <p>{describeSetup(scenario, line)}</p>
       </header>
-      {isDialogOpen && <Failover scenario={scenario} world={world} />}
+      {isDialogOpen && <Failover facts={facts} />}
       {noticesOf(scenario, line, problems).map((problem, index) => (
         <Problem key={index} {...problem} namespace={namespace} />
       ))}
@@ -75,15 +75,15 @@ export function Scenario({ namespace, name, isDialogOpen }: Props) {
       <KeyFigures facts={facts} line={line} />
       <Plots scenario={scenario} line={line} executions={executions} now={now} />
       <div class="collapsibles">
-        <Conditions conditions={scenario.status.conditions ?? []} problems={problems} now={now} />
-        <Fencing scenario={scenario} now={now} />
+        <Conditions conditions={scenario.status.conditions ?? []} problems={problems} />
+        <Fencing scenario={scenario} />
         <RetainedVolumes volumes={scenario.status.retainedVolumes} />
         <Points scenario={scenario} world={world} />
-        <Replicators replicators={scenario.status.replicators ?? []} now={now} />
-        <Pvcs volumes={volumeLines(scenario, line)} now={now} />
-        <Order scenario={scenario} world={world} />
-        <LastTest executions={executions} now={now} />
-        <History executions={executions} now={now} />
+        <Replicators replicators={scenario.status.replicators ?? []} />
+        <Pvcs volumes={volumeLines(scenario, line)} />
+        <Order scenario={scenario} />
+        <LastTest executions={executions} />
+        <History executions={executions} />
       </div>
     </>
   );

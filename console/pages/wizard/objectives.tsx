@@ -1,6 +1,7 @@
 /** Step 1 of the wizard: the objectives and the regions. */
+
 import type { RegionObject } from '../../../src/domain/records/scenario/facts.ts';
-import { described, Field } from '../../parts/field.tsx';
+import { described, Field, NO_CHOICE, Select } from '../../parts/field.tsx';
 import { type Amount, UNITS, type Unit } from './amount.ts';
 import { eligible, type Form, type Problems } from './form.ts';
 
@@ -16,8 +17,9 @@ interface Props extends StepProps {
   readonly isNew: boolean;
 }
 
-export function Objectives({ form, onForm, problems, regions, isNew }: Props) {
-  const { source, recovery, namespace } = form;
+export function Objectives({ regions, isNew, ...step }: Props) {
+  const { form, onForm, problems } = step;
+  const { source, recovery } = form;
   const length = (id: 'rpo' | 'rto', help: string) => (
     <Length
       id={id}
@@ -56,20 +58,12 @@ export function Objectives({ form, onForm, problems, regions, isNew }: Props) {
         problem={problems.recovery}
       />
       {isNew && (
-        <Field
+        <NameField
           id="namespace"
           label="Namespace of the scenario"
           help="In the objective cluster; the regions must admit it. Anyone with write access to it can change the scenario"
-          problem={problems.namespace}
-        >
-          <input
-            {...described('namespace', problems.namespace)}
-            value={namespace}
-            autocapitalize="none"
-            spellcheck={false}
-            onInput={(event) => onForm({ namespace: event.currentTarget.value.trim() })}
-          />
-        </Field>
+          {...step}
+        />
       )}
     </div>
   );
@@ -84,6 +78,20 @@ interface InputProps<Value> {
   readonly problem: string | undefined;
 }
 
+type NameProps = StepProps & { readonly id: 'name' | 'namespace' } & Record<'label' | 'help', string>;
+
+export const NameField = ({ id, label, help, form, onForm, problems }: NameProps) => (
+  <Field id={id} label={label} help={help} problem={problems[id]}>
+    <input
+      {...described(id, problems[id])}
+      value={form[id]}
+      autocapitalize="none"
+      spellcheck={false}
+      onInput={(event) => onForm({ [id]: event.currentTarget.value.trim() })}
+    />
+  </Field>
+);
+
 const unitOf = (text: string): Unit => UNITS.find((one) => one === text) ?? 'minutes';
 
 const Length = ({ id, label, help, value, onValue, problem }: InputProps<Amount>) => (
@@ -95,15 +103,12 @@ const Length = ({ id, label, help, value, onValue, problem }: InputProps<Amount>
         value={value.number}
         onInput={(event) => onValue({ ...value, number: event.currentTarget.value })}
       />
-      <select
+      <Select
         aria-label={`${label}: unit`}
         value={value.unit}
-        onChange={(event) => onValue({ ...value, unit: unitOf(event.currentTarget.value) })}
-      >
-        {UNITS.map((unit) => (
-          <option key={unit}>{unit}</option>
-        ))}
-      </select>
+        onValue={(unit) => onValue({ ...value, unit: unitOf(unit) })}
+        options={UNITS.map((unit) => [unit, unit])}
+      />
     </span>
   </Field>
 );
@@ -112,19 +117,16 @@ interface RegionProps extends InputProps<string> {
   readonly regions: readonly RegionObject[];
 }
 
+const optionOf = ({ name, status: { verdict = 'Unknown' } }: RegionObject) =>
+  [name, verdict === 'Healthy' ? name : `${name} (${verdict})`] as const;
+
 const Region = ({ id, label, help, value, regions, onValue, problem }: RegionProps) => (
   <Field id={id} label={label} help={help} problem={problem}>
-    <select
+    <Select
       {...described(id, problem)}
       value={value}
-      onChange={(event) => onValue(event.currentTarget.value)}
-    >
-      <option value="">Choose…</option>
-      {regions.map(({ name, status: { verdict = 'Unknown' } }) => (
-        <option key={name} value={name}>
-          {verdict === 'Healthy' ? name : `${name} (${verdict})`}
-        </option>
-      ))}
-    </select>
+      onValue={onValue}
+      options={[NO_CHOICE, ...regions.map(optionOf)]}
+    />
   </Field>
 );

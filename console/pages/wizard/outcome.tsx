@@ -55,9 +55,7 @@ export function Outcome({ form, found: { record, volumes, warnings }, before, wo
           {count(record.objects.length, 'object')}
         </Fact>
       </Facts>
-      {volumes.length > 0 && (
-        <Pvcs volumes={volumes.map((volume) => ({ ...volume, transfers: [] }))} now={world.now} />
-      )}
+      {volumes.length > 0 && <Pvcs volumes={volumes.map((volume) => ({ ...volume, transfers: [] }))} />}
       <Section id="to-know" title="Notes">
         <Messages class="plain-list" texts={notesOn(record, warnings)} />
       </Section>

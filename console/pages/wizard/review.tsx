@@ -6,11 +6,11 @@ import type { DRScenarioSpec } from '../../../src/api/v1alpha1/dr-scenario.ts';
 import type { ScenarioObject } from '../../../src/domain/records/scenario/facts.ts';
 import type { World } from '../../live/world.ts';
 import { Button } from '../../parts/button.tsx';
-import { described, Field } from '../../parts/field.tsx';
 import { Message, Notice, Paragraph } from '../../parts/notice.tsx';
 import { Section } from '../../parts/section.tsx';
 import { type Form, type FormSpec, manifestOf, specOf } from './form.ts';
 import type { StepProps } from './objectives.tsx';
+import { NameField } from './objectives.tsx';
 import { Changes, Outcome } from './outcome.tsx';
 import type { Answer, Question } from './pvc-questions.ts';
 import type { SourcePreview } from './use-draft-preview.ts';
@@ -24,22 +24,15 @@ interface Props extends StepProps {
   readonly world: World;
 }
 
-export function Review({ form, onForm, problems, formSpec, questions, sourcePreview, before, world }: Props) {
+export function Review({ formSpec, questions, sourcePreview, before, world, ...step }: Props) {
+  const { form, onForm } = step;
   const spec = specOf(formSpec, before?.spec);
   const { found, isLoading, problem } = sourcePreview;
   return (
     <div class="two">
       <div class="stack">
         {before === undefined && (
-          <Field id="name" label="Name" help="It cannot be changed later" problem={problems.name}>
-            <input
-              {...described('name', problems.name)}
-              value={form.name}
-              autocapitalize="none"
-              spellcheck={false}
-              onInput={(event) => onForm({ name: event.currentTarget.value.trim() })}
-            />
-          </Field>
+          <NameField id="name" label="Name" help="It cannot be changed later" {...step} />
         )}
         {before !== undefined && <Changes spec={spec} before={before.spec} />}
         {problem !== undefined && (
