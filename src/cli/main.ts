@@ -63,7 +63,7 @@ for (const signal of ['SIGTERM', 'SIGINT'] as const) process.once(signal, () => 
 
 /** Prompts on stderr, so that stdout has only the result. */
 async function ask(question: string): Promise<string> {
-  const terminal = createInterface({ input: process.stdin, output: process.stderr });
+  using terminal = createInterface({ input: process.stdin, output: process.stderr });
   // readline swallows SIGINT, so the prompt would otherwise never return.
   terminal.on('SIGINT', () => stop.abort());
   try {
@@ -72,8 +72,6 @@ async function ask(question: string): Promise<string> {
     // An interrupt or end of input counts as declining.
     process.stderr.write('\n');
     return '';
-  } finally {
-    terminal.close();
   }
 }
 

@@ -15,6 +15,7 @@ import type { Transport } from '../system/kube/client/transport.ts';
 import { KubeError } from '../system/kube/errors.ts';
 import type { GetLocal } from '../system/probes/network.ts';
 import { orError } from '../system/runtime/deadline.ts';
+import { deferred } from '../system/runtime/disposal.ts';
 import type { KubeRoute } from './kube-routes.ts';
 import { sendJson, whenClosed } from './responses.ts';
 import { readBody } from './routes.ts';
@@ -40,11 +41,8 @@ export function createPassThrough(maxWatches = 64): PassThrough {
       });
     }
     if (lasts) watches += 1;
-    try {
-      await relay(sent, transport, response);
-    } finally {
-      if (lasts) watches -= 1;
-    }
+    using _ = lasts ? deferred(() => (watches -= 1)) : undefined;
+    await relay(sent, transport, response);
   };
 }
 

@@ -1,4 +1,5 @@
 /** Direct access to the files of a volume. Paths are bytes, because a file name need not be valid UTF-8. */
+
 import { execFile } from 'node:child_process';
 import {
   closeSync,
@@ -12,6 +13,7 @@ import {
 } from 'node:fs';
 import { resolve } from 'node:path';
 import { promisify } from 'node:util';
+import { deferred } from '../system/runtime/disposal.ts';
 
 /** Created by mkfs in every ext4 volume. */
 export const LOST_AND_FOUND = 'lost+found';
@@ -99,11 +101,8 @@ export function isPermitted(change: () => void): boolean {
 /** The application may have replaced the file with a link or a pipe. */
 export function withFile<T>(path: Buffer, read: (file: number) => T): T {
   const file = openSync(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
-  try {
-    return read(file);
-  } finally {
-    closeSync(file);
-  }
+  using _ = deferred(() => closeSync(file));
+  return read(file);
 }
 
 /** Returns a test that is true for the second and later names of a hard-linked file. */

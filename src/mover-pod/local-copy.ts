@@ -1,7 +1,9 @@
 /** Stores a folder, in which a database has made a consistent copy of its whole volume, as if it were that volume. */
+
 import { closeSync, constants, openSync, readlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { type BackupOperation, failure, type MoverResult } from '../domain/data/mover/task.ts';
+import { deferred } from '../system/runtime/disposal.ts';
 import { type BackupPlace, backUp, rootOf } from './backup.ts';
 
 export async function backUpLocalCopy(
@@ -10,10 +12,10 @@ export async function backUpLocalCopy(
   place: BackupPlace,
 ): Promise<MoverResult> {
   const volume = join(place.volume, folder);
-  let descriptor: number | undefined;
   try {
     // A link, also one that replaces the folder later, could otherwise lead restic to the Pod's credentials.
-    descriptor = openSync(volume, constants.O_RDONLY | constants.O_DIRECTORY);
+    const descriptor = openSync(volume, constants.O_RDONLY | constants.O_DIRECTORY);
+    using _ = deferred(() => closeSync(descriptor));
     const pinned = `/proc/${process.pid}/fd/${descriptor}`;
     if (readlinkSync(pinned) !== volume) return failure('Unreadable', `${folder} is behind a symbolic link`);
     // An overlay of busy folders would be read from the live volume.
@@ -22,7 +24,5 @@ export async function backUpLocalCopy(
   } catch (error) {
     if (!(error instanceof Error && 'syscall' in error)) throw error;
     return failure('Unreadable', error.message.replace(place.volume, ''));
-  } finally {
-    if (descriptor !== undefined) closeSync(descriptor);
   }
 }

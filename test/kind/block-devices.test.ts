@@ -34,7 +34,7 @@ test.for([
   const loop = shell(`${mkfs} ${disk}; losetup --find --show --sector-size ${sectorBytes} ${disk}`).trim();
   const device = await Device.open(loop, 'read');
   const format = await device.format();
-  await device.close();
+  await device[Symbol.asyncDispose]();
 
   expect(format).toMatchObject({ content: 'FileSystem', sectorBytes });
   expect(whyUnmountable('ext4', format) === undefined).toBe(mounts);

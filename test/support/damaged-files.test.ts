@@ -275,7 +275,7 @@ test('damaged ext4 metadata gives ordered ranges within the device, and reads no
     words(journal + BLOCK, 8),
   );
   const [file, device] = [openSync(disk, 'r+'), await Device.open(disk, 'read')];
-  onTestFinished(() => device.close().finally(() => closeSync(file)));
+  onTestFinished(() => device[Symbol.asyncDispose]().finally(() => closeSync(file)));
   const read = device.read.bind(device);
   let blocksRead = 0;
   device.read = (ranges) => {

@@ -29,6 +29,6 @@ export async function freeForMover(disk: string): Promise<readonly Range[]> {
   try {
     return await freeRanges(device);
   } finally {
-    await device.close();
+    await device[Symbol.asyncDispose]();
   }
 }

@@ -105,9 +105,9 @@ export function Region({ name }: { name: string }) {
         <CompactTable
           label="Namespaces and PVCs that are not protected"
           rows={entries}
-          rowKey={({ name }) => name}
+          rowKey={(entry) => entry.name}
           columns={{
-            Name: ({ name: entry }) => entry,
+            Name: (entry) => entry.name,
             State: ({ state }) => <State mark={state === 'Ignored' ? 'none' : 'warn'}>{state}</State>,
             Cause: ({ message }) => <Message text={message} />,
           }}

@@ -223,7 +223,7 @@ export type DRExecutionSpec = z.infer<typeof drExecutionSpec>;
 
 const executionPhase = z.enum(['Pending', 'Running', 'Succeeded', 'Failed', 'Refused']);
 const stepPhase = z.enum(['Pending', 'Running', 'Succeeded', 'Failed', 'Skipped']);
-const stepKind = z.enum([
+export const stepKind = z.enum([
   'Prepare',
   'Close',
   'Capture',

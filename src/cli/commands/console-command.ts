@@ -1,14 +1,15 @@
 /** `antipode console`: serves the web console on loopback with the user's own credentials until interrupted. */
+
 import { InvalidArgumentError } from 'commander';
 import { textAt } from '../../api/fields.ts';
-import { createSession, loopbackGuard, type Session } from '../../console-server/guard.ts';
+import { createSession, loopbackGuard } from '../../console-server/guard.ts';
 import { createHandler, type Handler } from '../../console-server/handler.ts';
-import type { Clock } from '../../domain/base/time.ts';
 import type { Outside } from '../../outside/outside.ts';
 import { onAbort } from '../../system/runtime/deadline.ts';
-import { chooseConnection, type KubeconfigChoice } from '../connection/objective.ts';
+import { closing } from '../../system/runtime/disposal.ts';
+import { chooseConnection } from '../connection/objective.ts';
 import { type AddCommand, type CommonOptions, withCommonOptions } from '../connection/with-objective.ts';
-import type { ConsoleEnvironment } from '../context.ts';
+import type { CliContext } from '../context.ts';
 import { done, type Outcome, problem } from '../output/outcome.ts';
 
 export interface ConsoleOptions extends CommonOptions {
@@ -16,13 +17,9 @@ export interface ConsoleOptions extends CommonOptions {
   readonly open: boolean;
 }
 
-interface ConsoleSurroundings extends Pick<KubeconfigChoice, 'environment' | 'read'> {
-  readonly console: ConsoleEnvironment;
+interface ConsoleSurroundings
+  extends Pick<CliContext, 'environment' | 'read' | 'console' | 'stdout' | 'stderr' | 'clock' | 'signal'> {
   readonly outside: Pick<Outside, 'getLocal'>;
-  readonly stdout: (text: string) => void;
-  readonly stderr: (text: string) => void;
-  readonly clock: Clock;
-  readonly signal: AbortSignal;
 }
 
 export const addConsoleCommand: AddCommand = (program, cli, ended) => {
@@ -49,7 +46,7 @@ export async function runConsole(options: ConsoleOptions, cli: ConsoleSurroundin
   if ((await consoleDeps.readPage('index.html')) === undefined)
     return problem("the console's files are not installed: build them with npm run build");
   const session = createSession(consoleDeps.randomBytes);
-  const transport = consoleDeps.openTransport(chosen.connection);
+  await using transport = closing(consoleDeps.openTransport(chosen.connection));
   const facts = { context: chosen.context, namespace: options.namespace ?? chosen.namespace };
   const handlerFor = (boundPort: number): Handler =>
     createHandler({
@@ -60,18 +57,17 @@ export async function runConsole(options: ConsoleOptions, cli: ConsoleSurroundin
       sessionOf: async () => facts,
       readPage: consoleDeps.readPage,
     });
-  try {
-    const running = await consoleDeps
-      .serve({ host: '127.0.0.1', port }, handlerFor)
-      .catch(whyPortUnavailable);
-    if (typeof running === 'string') return problem(`port ${port} ${running}: pass another --port, or none`);
-    printUrl(running.port, session, options.open, cli);
-    await new Promise<void>((resolve) => onAbort(cli.signal, resolve));
-    await running.close();
-    return done('');
-  } finally {
-    await transport.close();
-  }
+  const running = await consoleDeps.serve({ host: '127.0.0.1', port }, handlerFor).catch(whyPortUnavailable);
+  if (typeof running === 'string') return problem(`port ${port} ${running}: pass another --port, or none`);
+  const urlWith = (token: string): string => `http://127.0.0.1:${running.port}/?token=${token}`;
+  cli.stdout(`${urlWith(session.token)}\n`);
+  cli.stderr(
+    'The console runs until you press Ctrl-C. Anyone with this URL can act with your permissions.\n',
+  );
+  if (options.open) consoleDeps.openBrowser(urlWith(session.createOneTimeToken()));
+  await new Promise<void>((resolve) => onAbort(cli.signal, resolve));
+  await running.close();
+  return done('');
 }
 
 /** @throws the error, unless it is about the port */
@@ -79,16 +75,4 @@ function whyPortUnavailable(error: unknown): string {
   const reason = { EADDRINUSE: 'is in use', EACCES: 'requires privileges' }[textAt(error, 'code') ?? ''];
   if (reason === undefined) throw error;
   return reason;
-}
-
-function printUrl(
-  port: number,
-  session: Session,
-  open: boolean,
-  { stdout, stderr, console: { openBrowser } }: ConsoleSurroundings,
-): void {
-  const urlWith = (token: string): string => `http://127.0.0.1:${port}/?token=${token}`;
-  stdout(`${urlWith(session.token)}\n`);
-  stderr('The console runs until you press Ctrl-C. Anyone with this URL can act with your permissions.\n');
-  if (open) openBrowser(urlWith(session.createOneTimeToken()));
 }

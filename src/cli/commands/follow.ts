@@ -11,6 +11,7 @@ import { isQueuedMember } from '../../domain/views/region/group.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { isRejection } from '../../system/request-outcome.ts';
+import { orError } from '../../system/runtime/deadline.ts';
 import { EXECUTIONS, executionOf, type ReadExecution } from '../connection/read-overview.ts';
 import type { ScenarioKey } from '../connection/read-scenario.ts';
 import type { CliContext } from '../context.ts';
@@ -52,9 +53,15 @@ export async function follow(
   };
   try {
     for (;;) {
-      const object = await readOrRetry(objective, key, signal, printIfChanged);
+      const object = await orError(objective.get(EXECUTIONS, key, signal), KubeError, signal);
+      if (object instanceof KubeError) {
+        if (isRejection(object)) throw object;
+        printIfChanged(
+          `Cannot reach the API server, retrying: ${line(object.message)}\n  ${ifClusterIsLost('kubectl dr')}`,
+        );
+      }
       if (object === undefined) return { kind: 'gone' };
-      const execution = object === 'silent' ? undefined : executionOf(object);
+      const execution = object instanceof KubeError ? undefined : executionOf(object);
       if (execution !== undefined) {
         const { steps = [], message } = execution.status;
         if (steps.length === 0 && message !== undefined && !hasEnded(execution))
@@ -73,7 +80,7 @@ export async function follow(
         const isIdle = steps.length > 0 && steps.every(({ phase }) => phase !== 'Running');
         if (isIdle && message) printIfChanged(line(message));
       }
-      if (object !== 'silent') await whileWaiting?.();
+      if (!(object instanceof KubeError)) await whileWaiting?.();
       await clock.sleep(POLL_INTERVAL, signal);
     }
   } catch (error) {
@@ -97,23 +104,6 @@ function createWaitingLines(clock: CliContext['clock']): (steps: readonly StepSt
         `${toRfc3339(clock.now()).slice(11, 19)}  ${line(describeStep(step))}: waiting: ${line(withoutRepeatedCauses(message))}`,
       ];
     });
-}
-
-async function readOrRetry(
-  objective: Cluster,
-  key: ScenarioKey,
-  signal: AbortSignal,
-  printIfChanged: (text: string) => void,
-) {
-  try {
-    return await objective.get(EXECUTIONS, key, signal);
-  } catch (error) {
-    if (signal.aborted || !(error instanceof KubeError) || isRejection(error)) throw error;
-    printIfChanged(
-      `Cannot reach the API server, retrying: ${line(error.message)}\n  ${ifClusterIsLost('kubectl dr')}`,
-    );
-    return 'silent';
-  }
 }
 
 function stepLine(step: StepStatus): string {

@@ -13,6 +13,8 @@ import { InspectError } from '../../replication/inspect/error.ts';
 import { printableName } from '../../replication/inspect/file-names.ts';
 import { folderMark, peek } from '../../replication/inspect/folder-archive.ts';
 import { visible } from '../../reporting/report/text.ts';
+import { orError } from '../../system/runtime/deadline.ts';
+import { closing } from '../../system/runtime/disposal.ts';
 import { isScenarioAbsent, noScenario } from '../connection/find-namespace.ts';
 import { livenessMonitor } from '../connection/liveness.ts';
 import {
@@ -81,14 +83,10 @@ async function save(to: string, content: Content, cli: CliContext): Promise<Outc
 }
 
 async function saveUnderOwnName(path: string, content: Content, cli: CliContext): Promise<Outcome> {
-  const { head, all, close } = await peek(content);
-  const isFolder = head.equals(folderMark());
+  await using peeked = await peek(content);
+  const isFolder = peeked.head.equals(folderMark());
   const name = posix.basename(posix.resolve('/', path)) || 'volume';
-  try {
-    return await save(isFolder ? `${name}.tar` : name, all, cli);
-  } finally {
-    await close();
-  }
+  return await save(isFolder ? `${name}.tar` : name, peeked.all, cli);
 }
 
 const placeOf = (pvc: string, path: string): Pick<InspectRequest, 'pvc' | 'path'> => ({
@@ -127,17 +125,10 @@ function read(
       return problem(
         request.error.issues.map(({ path, message }) => `${String(path.at(-1))}: ${message}`).join('; '),
       );
-    const transport = cli.console.openTransport(connection);
+    await using transport = closing(cli.console.openTransport(connection));
     const whileWaiting = livenessMonitor(objective, key, cli);
-    try {
-      return await use(
-        readInspection(request.data, { ...cli, transport, whileWaiting, getLocal: cli.outside.getLocal }),
-      );
-    } catch (error) {
-      if (!(error instanceof InspectError)) throw error;
-      return problem(error.message);
-    } finally {
-      await transport.close();
-    }
+    const client = { ...cli, transport, whileWaiting, getLocal: cli.outside.getLocal };
+    const outcome = await orError(use(readInspection(request.data, client)), InspectError);
+    return outcome instanceof InspectError ? problem(outcome.message) : outcome;
   });
 }

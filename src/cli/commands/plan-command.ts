@@ -5,8 +5,8 @@
  * change. If that is impossible, the plan has a note.
  */
 
-import type { DRExecutionStatus } from '../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
+import { executionsOf } from '../../controllers/executions.ts';
 import { inStoreOf } from '../../domain/data/points/point-data.ts';
 import { snapshotWaitOf } from '../../domain/data/volumes/snapshots.ts';
 import { measuredDurations } from '../../domain/executions/feasibility/durations.ts';
@@ -23,13 +23,8 @@ import { oriented } from '../../domain/records/scenario/reverse-replication.ts';
 import { isPvcKey } from '../../recovery/fencing/divergence/leftover-objects.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { ifPermitted } from '../../system/kube/requests.ts';
-import { EXECUTIONS, executionOf, REGIONS } from '../connection/read-overview.ts';
-import {
-  directionNotes,
-  readScenario,
-  type Scenario,
-  type ScenarioKey,
-} from '../connection/read-scenario.ts';
+import { REGIONS } from '../connection/read-overview.ts';
+import { directionNotes, readScenario, type Scenario } from '../connection/read-scenario.ts';
 import type { TextFormat } from '../connection/with-objective.ts';
 import type { PolicyFile, ScenarioFile } from '../input/scenario-file.ts';
 import { done, explainFailure, type Outcome, problem } from '../output/outcome.ts';
@@ -59,7 +54,15 @@ export async function plan(
   if (rejections.length > 0)
     return problem(`this would not be accepted: ${rejections.map(({ message }) => message).join('; ')}`);
   const before = present === undefined ? undefined : acceptedSpecOf(present);
-  const { executions, notes: journalNotes } = await readJournals(key, deps, signal);
+  const journalNotes: string[] = [];
+  const journals = await ifPermitted(
+    () => executionsOf(key, deps.objective, signal),
+    (message) =>
+      void journalNotes.push(
+        `earlier executions are not used for the prediction, because you may not read them: ${message}`,
+      ),
+  );
+  const executions = journals?.map(({ status }) => status) ?? [];
   // Specs are compared as written, but graphs are built from the active region.
   const placement = present?.status.placement;
   const specs = {
@@ -103,26 +106,6 @@ export async function plan(
   return graphs.kind === 'impossible'
     ? { kind: 'problem', message: `this would not be accepted: ${graphs.message}`, text, notes }
     : done(text, notes);
-}
-
-interface Journals {
-  readonly executions: readonly DRExecutionStatus[];
-  readonly notes: readonly string[];
-}
-
-/** Reads the step durations of the scenario's earlier executions. @throws KubeError */
-function readJournals({ namespace, name }: ScenarioKey, { objective }: PlanDeps, signal: AbortSignal) {
-  const read = async (): Promise<Journals> => {
-    const { items } = await objective.list(EXECUTIONS, { namespace }, signal);
-    const executions = items
-      .flatMap((object) => executionOf(object) ?? [])
-      .filter(({ spec }) => spec.scenario === name);
-    return { executions: executions.map(({ status }) => status), notes: [] };
-  };
-  return ifPermitted(read, (message) => ({
-    executions: [],
-    notes: [`earlier executions are not used for the prediction, because you may not read them: ${message}`],
-  }));
 }
 
 type Validation =

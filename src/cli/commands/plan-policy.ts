@@ -31,7 +31,8 @@ import { confinedCluster } from '../../system/kube/confined-cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { regionNotFound } from '../../system/kube/regions/region-access.ts';
 import { ifPermitted } from '../../system/kube/requests.ts';
-import { isRejection } from '../../system/request-outcome.ts';
+import { orRejection } from '../../system/request-outcome.ts';
+import { closing } from '../../system/runtime/disposal.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';
 import { REGIONS } from '../connection/read-overview.ts';
 import type { TextFormat } from '../connection/with-objective.ts';
@@ -150,39 +151,31 @@ const started = (namespaces: readonly SourceNamespace[] = []): readonly SourceNa
 async function readRegions(inputs: PolicyInputs, deps: PlanDeps, signal: AbortSignal): Promise<Gathered> {
   const { objective, clock } = deps;
   const regions = new Map<string, (namespace: string) => ClusterAccess>();
-  const opened = [];
-  try {
-    for (const { region } of [inputs.policy.spec.source, inputs.policy.spec.recovery]) {
-      const found = await connectionOf(region, deps, signal);
-      if (found.kind === 'unavailable') {
-        regions.set(region, () => found);
-        continue;
-      }
-      const object = await objective.get(REGIONS, { name: region }, signal);
-      const { spec, status } = object === undefined ? {} : storedRegion(object);
-      // They matter only if the region has no rules, and are then the namespaces that it admits.
-      const administrators = status?.scenariosIn ?? DEFAULT_ADMINISTRATORS;
-      const policy = { administrators, isClosed: administrators.length === 0, stores: undefined };
-      const cluster = deps.connect(found.connection, region);
-      opened.push(cluster);
-      regions.set(region, (namespace) => {
-        const grant = grantIn(region, writtenRules(spec), { namespace, policy });
-        return {
-          kind: 'available',
-          cluster: grant === undefined ? cluster : confinedCluster(cluster, grant, []),
-        };
-      });
+  await using opened = new AsyncDisposableStack();
+  for (const { region } of [inputs.policy.spec.source, inputs.policy.spec.recovery]) {
+    const found = await connectionOf(region, deps, signal);
+    if (found.kind === 'unavailable') {
+      regions.set(region, () => found);
+      continue;
     }
-    const regionOf: ScenarioClusters['region'] = (name, { namespace }) =>
-      regions.get(name)?.(namespace) ?? regionNotFound(name);
-    return await gatherPolicy(
-      inputs,
-      { cachedObjective: objective, clock, clusters: { region: regionOf } },
-      signal,
-    );
-  } finally {
-    for (const cluster of opened) await cluster.close();
+    const object = await objective.get(REGIONS, { name: region }, signal);
+    const { spec, status } = object === undefined ? {} : storedRegion(object);
+    // They matter only if the region has no rules, and are then the namespaces that it admits.
+    const administrators = status?.scenariosIn ?? DEFAULT_ADMINISTRATORS;
+    const policy = { administrators, isClosed: administrators.length === 0, stores: undefined };
+    const cluster = opened.use(closing(deps.connect(found.connection, region)));
+    regions.set(region, (namespace) => {
+      const grant = grantIn(region, writtenRules(spec), { namespace, policy });
+      return {
+        kind: 'available',
+        cluster: grant === undefined ? cluster : confinedCluster(cluster, grant, []),
+      };
+    });
   }
+  const regionOf: ScenarioClusters['region'] = (name, { namespace }) =>
+    regions.get(name)?.(namespace) ?? regionNotFound(name);
+  const clusters = { region: regionOf };
+  return await gatherPolicy(inputs, { cachedObjective: objective, clock, clusters }, signal);
 }
 
 /**
@@ -198,15 +191,10 @@ async function previewScenario(
 ): Promise<ScenarioChange> {
   const { name } = manifest.metadata;
   const reject = (...messages: string[]): ScenarioChange => ({ name, action: 'Reject', spec: [], messages });
-  let merged: KubeObject | undefined;
-  try {
-    const options = { fieldManager: POLICY_FIELD_MANAGER, force: true, dryRun: true };
-    merged = await objective.apply(manifest, options, signal);
-  } catch (error) {
-    if (!(error instanceof KubeError)) throw error;
-    if (error.denial !== 'rbac' && !isRejection(error)) throw error;
-    if (error.denial !== 'rbac') return reject(error.message);
-  }
+  const options = { fieldManager: POLICY_FIELD_MANAGER, force: true, dryRun: true };
+  const answer = await orRejection(objective.apply(manifest, options, signal));
+  if (answer instanceof KubeError && answer.denial !== 'rbac') return reject(answer.message);
+  const merged = answer instanceof KubeError ? undefined : answer;
   const parsed = parseResource(merged ?? manifest, drScenarioKind);
   if (parsed.kind === 'invalid') return reject(parsed.message);
   const after = parsed.spec;

@@ -8,7 +8,9 @@ import {
   withAnswerOptions,
   withObjective,
 } from '../connection/with-objective.ts';
-import { downloadReport, showReport, verifyReport } from './verify-report.ts';
+import type { Outcome } from '../output/outcome.ts';
+import { done } from '../output/outcome.ts';
+import { describeEnd, downloadReport, readEnded, verifyReport } from './verify-report.ts';
 
 export const addReportCommand: AddCommand = (program, around, ended) => {
   const report: Command = withAnswerOptions(
@@ -28,10 +30,12 @@ export const addReportCommand: AddCommand = (program, around, ended) => {
     .action(async (name: string, options: AnswerOptions & { download?: string; key?: string }) => {
       const { download: directory, key: keyFile, output } = options;
       if (keyFile !== undefined && directory === undefined) report.error('error: --key needs --download');
-      const use = (objective: Cluster, namespace: string) =>
-        directory === undefined
-          ? showReport(objective, { namespace, name }, output, around.signal)
-          : downloadReport(objective, { namespace, name }, { directory, keyFile, output }, around);
+      const use = async (objective: Cluster, namespace: string): Promise<Outcome> => {
+        if (directory !== undefined)
+          return downloadReport(objective, { namespace, name }, { directory, keyFile, output }, around);
+        const execution = await readEnded(objective, { namespace, name }, around.signal);
+        return execution.kind === 'problem' ? execution : done(describeEnd(execution, output));
+      };
       ended(await withObjective(options, around, use));
     });
   report

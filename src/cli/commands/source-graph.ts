@@ -4,6 +4,7 @@
  * the user may read that Secret, or with the user's own context if there is no
  * Secret. Otherwise the result is `unknown` with the reason.
  */
+
 import { type KubeObject, refKey } from '../../api/object.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { Clock } from '../../domain/base/time.ts';
@@ -27,6 +28,7 @@ import {
 } from '../../system/kube/regions/region-access.ts';
 import { endpointOf } from '../../system/kube/regions/region-endpoint.ts';
 import { SECRETS } from '../../system/kube/resource-types.ts';
+import { closing } from '../../system/runtime/disposal.ts';
 import { chooseRegionConnection, type KubeconfigChoice } from '../connection/objective.ts';
 import { REGIONS } from '../connection/read-overview.ts';
 import { readPublishedGraph, type Scenario, type ScenarioKey } from '../connection/read-scenario.ts';
@@ -67,22 +69,16 @@ async function sourceGraph(
   try {
     const connection = await connectionOf(spec.source.region, deps, signal);
     if (connection.kind === 'unavailable') return { kind: 'unknown', message: connection.message };
-    const source = deps.connect(connection.connection, spec.source.region);
-    try {
-      const collection = await collect(spec, source, signal);
-      const graph = graphOf(spec, collection);
-      if (graph.kind !== 'graph') return graph;
-      const problems: string[] = [];
-      const onProblem = (problem: string): void => void problems.push(problem);
-      const addresses = await containedAddresses({ ...deps, onProblem }, source, spec, collection, signal);
-      const objects = [...collection.included.values()].map(({ object }) => object);
-      return {
-        ...graph,
-        warnings: [...graph.warnings, ...problems, ...restoreNotes(objects, addresses, spec)],
-      };
-    } finally {
-      await source.close();
-    }
+    await using source = closing(deps.connect(connection.connection, spec.source.region));
+    const collection = await collect(spec, source, signal);
+    const graph = graphOf(spec, collection);
+    if (graph.kind !== 'graph') return graph;
+    const problems: string[] = [];
+    const onProblem = (problem: string): void => void problems.push(problem);
+    const addresses = await containedAddresses({ ...deps, onProblem }, source, spec, collection, signal);
+    const objects = [...collection.included.values()].map(({ object }) => object);
+    const warnings = [...graph.warnings, ...problems, ...restoreNotes(objects, addresses, spec)];
+    return { ...graph, warnings };
   } catch (error) {
     if (error instanceof KubeError) return { kind: 'unknown', message: explainFailure(error) };
     // Only possible for an existing scenario that was never accepted. The planned spec was validated earlier.

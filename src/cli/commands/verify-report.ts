@@ -73,20 +73,15 @@ export async function downloadReport(
   const { namespace, name } = key;
   const publicKey = keyFile === undefined ? undefined : await keyIn(keyFile, read);
   if (publicKey?.kind === 'invalid') return problem(`${keyFile} ${publicKey.message}`);
-  const object = await objective.get(EXECUTIONS, key, signal);
-  if (object === undefined) return noExecution(key);
-  const execution = executionOf(object);
-  if (execution === undefined)
-    return problem(`DRExecution ${namespace}/${name} cannot be read by this version of the CLI`);
-  if (!hasEnded(execution))
-    return problem(`DRExecution ${namespace}/${name} has not finished, so it has no signed report yet`);
+  const execution = await readEnded(objective, key, signal);
+  if (execution.kind === 'problem') return execution;
   const { evidence = { state: 'None' } } = execution.status;
   const location = locateReport(execution.status.evidence);
   if (location.kind === 'unavailable') return problem(location.message);
   const request = objective.get(CONFIG_MAPS, { namespace, name: location.configMap }, signal);
   const configMap = await unlessForbidden(request, 'forbidden');
   if (configMap === 'forbidden') return problem(reportForbidden(namespace, location.configMap).message);
-  const report = await verifiedDownload(configMap, { ...key, uid: object.metadata.uid, evidence }, publicKey);
+  const report = await verifiedDownload(configMap, { ...key, uid: execution.uid, evidence }, publicKey);
   if (report.kind === 'unavailable') return problem(report.message);
   const paths = { json: join(directory, `${name}.json`), html: join(directory, `${name}.html`) };
   let saved = '';
@@ -102,26 +97,17 @@ export async function downloadReport(
   return done(text);
 }
 
-// `antipode report EXECUTION`: prints the result of an execution from its status.
-
-/** @throws KubeError */
-export async function showReport(
-  objective: Cluster,
-  key: ScenarioKey,
-  output: TextFormat,
-  signal: AbortSignal,
-): Promise<Outcome> {
+/** Reads an execution that has ended, and therefore has a report. @throws KubeError */
+export async function readEnded(objective: Cluster, key: ScenarioKey, signal: AbortSignal) {
   const object = await objective.get(EXECUTIONS, key, signal);
-  const place = `${key.namespace}/${key.name}`;
+  const title = `DRExecution ${key.namespace}/${key.name}`;
   if (object === undefined) return noExecution(key);
   const execution = executionOf(object);
-  if (execution === undefined) return problem(`DRExecution ${place} cannot be parsed by this CLI version`);
-  const { status } = execution;
-  if (!hasEnded(execution))
-    return problem(
-      `DRExecution ${place} has not finished: ${status.progress ?? 'no'} steps are done; ${status.message ?? 'it is queued'}`,
-    );
-  return done(describeEnd(execution, output));
+  if (execution === undefined) return problem(`${title} cannot be read by this version of the CLI`);
+  const { progress = 'no', message = 'it is queued' } = execution.status;
+  return hasEnded(execution)
+    ? { ...execution, kind: 'ended' as const, uid: object.metadata.uid }
+    : problem(`${title} has not finished: ${progress} steps are done; ${message}`);
 }
 
 export function describeEnd(execution: ReadExecution, output: TextFormat): string {

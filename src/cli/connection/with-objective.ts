@@ -4,6 +4,7 @@ import { type Command, Option } from 'commander';
 import { DEFAULT_OPERATOR_NAMESPACE } from '../../domain/executions/liveness/liveness.ts';
 import type { Connection } from '../../system/kube/client/kubeconfig.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
+import { closing } from '../../system/runtime/disposal.ts';
 import type { CliContext } from '../context.ts';
 import { type Outcome, problem } from '../output/outcome.ts';
 import { findingNamespace } from './find-namespace.ts';
@@ -84,16 +85,12 @@ export async function withUncheckedObjective(
   const { environment, read, clock, connect } = cli;
   const chosen = await chooseConnection({ ...options, environment, read }, clock.now());
   if (chosen.kind === 'problem') return problem(chosen.message);
-  const objective = restrictedClient(connect(chosen.connection, 'objective'), rights);
-  try {
-    const maySwitch = rights === undefined && options.namespace === undefined;
-    return await findingNamespace(
-      { ...cli, objective, namespace: options.namespace ?? chosen.namespace, maySwitch },
-      (namespace) => use(objective, namespace, chosen.connection),
-    );
-  } finally {
-    await objective.close();
-  }
+  await using objective = closing(restrictedClient(connect(chosen.connection, 'objective'), rights));
+  const maySwitch = rights === undefined && options.namespace === undefined;
+  return await findingNamespace(
+    { ...cli, objective, namespace: options.namespace ?? chosen.namespace, maySwitch },
+    (namespace) => use(objective, namespace, chosen.connection),
+  );
 }
 
 /** Like {@link withUncheckedObjective}, but first warns on stderr if the operator is not running. */

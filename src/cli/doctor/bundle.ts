@@ -1,4 +1,5 @@
 /** `doctor --bundle`: saves resources, Events and logs for a bug report. Whatever cannot be read is listed in the file. */
+
 import { arrayAt, type Fields, fieldsAt, numberAt, parseJson, pick, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { API_VERSION } from '../../api/v1alpha1/common.ts';
@@ -14,6 +15,7 @@ import type { Cluster, ListOptions, ResourceType } from '../../system/kube/clust
 import { KubeError } from '../../system/kube/errors.ts';
 import { EVENTS, LEASES, PODS } from '../../system/kube/resource-types.ts';
 import { orError } from '../../system/runtime/deadline.ts';
+import { closing } from '../../system/runtime/disposal.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';
 import { ANTIPODE_VERSION } from '../../system/version.ts';
 import { connectionOf } from '../commands/source-graph.ts';
@@ -108,12 +110,9 @@ async function readRegion(
   const access = await attempt(reader, name, connectionOf(name, deps, cli.signal));
   if (access?.kind === 'unavailable') reader.omitted.push({ what: name, why: access.message });
   if (access === undefined || access.kind === 'unavailable') return undefined;
-  const region = { ...reader, cluster: connect(access.connection) };
-  try {
-    return await ifReachable(region, () => readNamespace(region, MOVER_NAMESPACE, () => true));
-  } finally {
-    await region.cluster.close();
-  }
+  await using cluster = closing(connect(access.connection));
+  const region = { ...reader, cluster };
+  return await ifReachable(region, () => readNamespace(region, MOVER_NAMESPACE, () => true));
 }
 
 /** A lost cluster costs one timeout instead of one for each request. */

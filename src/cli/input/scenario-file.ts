@@ -1,5 +1,6 @@
 /** Reads the single DRScenario or DRPolicy in a YAML file, as kubectl and the API server do. Errors name the field. */
 import { YAMLException } from 'js-yaml';
+import type { z } from 'zod';
 import { arrayAt, type Fields, fieldsAt, isFields, pick, textAt, withoutNulls } from '../../api/fields.ts';
 import { parseYaml } from '../../api/kubernetes-yaml.ts';
 import type { KubeObject } from '../../api/object.ts';
@@ -42,12 +43,8 @@ interface FileOptions {
 }
 
 export function readScenarioFile(text: string, options: FileOptions): ScenarioFile {
-  const read = readObject(text, drScenarioKind.kind, options);
-  if (read.kind === 'invalid') return read;
-  const parsed = parseResource(read.object, drScenarioKind);
-  return parsed.kind === 'invalid'
-    ? invalid(`${options.name}: ${parsed.message}`)
-    : { kind: 'scenario', object: read.object, spec: parsed.spec };
+  const read = readObject(text, drScenarioKind, options);
+  return read.kind === 'invalid' ? read : { ...read, kind: 'scenario' };
 }
 
 /** A file with both kinds is planned as its scenario. */
@@ -57,12 +54,8 @@ export function readPlannedFile(text: string, options: FileOptions): ScenarioFil
     return readScenarioFile(text, options);
   if (!documents.some((one) => one['kind'] === drPolicyKind.kind))
     return lacks(options.name, 'DRScenario or DRPolicy', documents);
-  const read = readObject(text, drPolicyKind.kind, options);
-  if (read.kind === 'invalid') return read;
-  const parsed = parseResource(read.object, drPolicyKind);
-  return parsed.kind === 'invalid'
-    ? invalid(`${options.name}: ${parsed.message}`)
-    : { kind: 'policy', object: read.object, spec: parsed.spec };
+  const read = readObject(text, drPolicyKind, options);
+  return read.kind === 'invalid' ? read : { ...read, kind: 'policy' };
 }
 
 function lacks(name: string, wanted: string, documents: readonly Fields[]): Invalid {
@@ -70,11 +63,11 @@ function lacks(name: string, wanted: string, documents: readonly Fields[]): Inva
   return invalid(`${name} has no ${wanted}${kinds && `, only ${kinds}`}: check the file and its kind`);
 }
 
-function readObject(
+function readObject<Spec>(
   text: string,
-  kind: string,
+  { kind, ...schemas }: { readonly kind: string; readonly spec: z.ZodType<Spec>; readonly status: z.ZodType },
   { name, namespace, fallback }: FileOptions,
-): { readonly kind: 'object'; readonly object: KubeObject } | Invalid {
+): { readonly kind: 'object'; readonly object: KubeObject; readonly spec: Spec } | Invalid {
   const documents = parseDocuments(text);
   if (typeof documents === 'string') return invalid(`${name}: ${documents}`);
   const [document, ...more] = documents.filter((one) => textAt(one, 'kind') === kind);
@@ -97,7 +90,11 @@ function readObject(
     // A file made by `kubectl get -o yaml` has an old resourceVersion and more, which the server would refuse.
     ...pick(fieldsAt(document, 'metadata'), ['labels', 'annotations']),
   };
-  return { kind: 'object', object: { apiVersion, kind, metadata, spec: document['spec'] } };
+  const object = { apiVersion, kind, metadata, spec: document['spec'] };
+  const parsed = parseResource(object, schemas);
+  return parsed.kind === 'invalid'
+    ? invalid(`${name}: ${parsed.message}`)
+    : { kind: 'object', object, spec: parsed.spec };
 }
 
 /** Reads a file that must hold the named scenario. The namespace defaults to the file's, and then to `default`. */

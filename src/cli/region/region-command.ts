@@ -10,6 +10,7 @@ import { regionHealthSpec } from '../../api/v1alpha1/region-health.ts';
 import type { Cluster, ResourceType } from '../../system/kube/cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { SECRETS } from '../../system/kube/resource-types.ts';
+import { closing } from '../../system/runtime/disposal.ts';
 import { chooseConnection } from '../connection/objective.ts';
 import { REGIONS } from '../connection/read-overview.ts';
 import { restrictedClient } from '../connection/restricted-client.ts';
@@ -48,7 +49,7 @@ export async function addRegion(name: string, options: RegionOptions, cli: CliCo
   if (chosen.kind === 'problem') return problem(chosen.message);
   const isToken = (object: KubeObject) => object['type'] === TOKEN_SECRET_TYPE;
   const client = cli.connect(chosen.connection, options.context);
-  const cluster = restrictedClient(client, options.dryRun ? {} : { create: isToken });
+  await using cluster = closing(restrictedClient(client, options.dryRun ? {} : { create: isToken }));
   const request = { name, options, chosen, cluster };
   try {
     if (options.output === 'yaml') return await printManifests(request, cli);
@@ -66,8 +67,6 @@ export async function addRegion(name: string, options: RegionOptions, cli: CliCo
     return problem(
       `${error.message}; is the operator installed there? Check --objective-context and --operator-namespace`,
     );
-  } finally {
-    await cluster.close();
   }
 }
 

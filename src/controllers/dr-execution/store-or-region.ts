@@ -11,7 +11,7 @@ import type { Points } from '../../replication/services.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import {
   DeadlineExceededError,
-  linkAbort,
+  scopedAbort,
   waitAtMost,
   withinDeadline,
 } from '../../system/runtime/deadline.ts';
@@ -59,8 +59,7 @@ export function withRegionalCopy(spec: DRScenarioSpec, use: CopyUse, deps: Deps)
     });
   };
   const open: Points['open'] = async (name, signal) => {
-    const stop = new AbortController();
-    const unfollow = linkAbort(signal, stop);
+    using stop = scopedAbort(signal);
     const fromStore = points.open(name, stop.signal);
     const ended: { point?: OpenPoint; problem?: string } = {};
     const settled = fromStore.then(
@@ -69,22 +68,17 @@ export function withRegionalCopy(spec: DRScenarioSpec, use: CopyUse, deps: Deps)
         (ended.problem =
           error instanceof PointDamagedError ? 'it is missing or damaged there' : describeError(error)),
     );
-    try {
-      if (use.storeProblem === undefined) await waitAtMost(clock, STORE_HEAD_START, settled, signal);
-      const copy = ended.point ?? (await readCopy(name, signal));
-      if (typeof copy === 'string')
-        return await fromStore.catch((error: unknown) => {
-          throw error instanceof StoreError
-            ? new StoreError(error.code, `${error.message}. ${copy}`, { cause: error })
-            : error;
-        });
-      const storeProblem =
-        ended.problem ?? use.storeProblem ?? `that took more than ${formatDuration(STORE_HEAD_START)}`;
-      return ended.point ?? { ...copy, access: points.access, storeProblem };
-    } finally {
-      unfollow();
-      stop.abort(new Error('the read is no longer needed'));
-    }
+    if (use.storeProblem === undefined) await waitAtMost(clock, STORE_HEAD_START, settled, signal);
+    const copy = ended.point ?? (await readCopy(name, signal));
+    if (typeof copy === 'string')
+      return await fromStore.catch((error: unknown) => {
+        throw error instanceof StoreError
+          ? new StoreError(error.code, `${error.message}. ${copy}`, { cause: error })
+          : error;
+      });
+    const storeProblem =
+      ended.problem ?? use.storeProblem ?? `that took more than ${formatDuration(STORE_HEAD_START)}`;
+    return ended.point ?? { ...copy, access: points.access, storeProblem };
   };
   return { ...points, open };
 }

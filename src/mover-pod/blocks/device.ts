@@ -114,7 +114,7 @@ export class Device {
     return BLOCK;
   }
 
-  async close(): Promise<void> {
+  async [Symbol.asyncDispose](): Promise<void> {
     await Promise.all([this.#reader.close(), this.#writer?.close()]);
   }
 }

@@ -114,24 +114,20 @@ async function writeLayer(
 ): Promise<void> {
   const [index, name] = [files.indexOf(layer), fileOf(layer, 'data')];
   if (!existsSync(files.pathOf(name))) throw damaged(name);
-  const file = await open(files.pathOf(name), 'r');
-  try {
-    const buffer = Buffer.alloc(Math.min(BUFFER_BLOCKS, layer.blocks) * BLOCK);
-    for (const { entry, start, end } of runsOf(
-      index,
-      layer.blocks,
-      selection && ((block) => selection.isWanted(block, layer)),
-    )) {
-      const data = buffer.subarray(0, (end - start) * BLOCK);
-      readSync(file.fd, data, 0, data.length, entry * BLOCK);
-      for (const { number, hash } of blocksOf({ start, data }))
-        if (hash !== index.hash(entry + number - start)) throw damaged(name);
-      device.write({ start, data });
-    }
-    progress.advance(layer.blocks);
-  } finally {
-    await file.close();
+  await using file = await open(files.pathOf(name), 'r');
+  const buffer = Buffer.alloc(Math.min(BUFFER_BLOCKS, layer.blocks) * BLOCK);
+  for (const { entry, start, end } of runsOf(
+    index,
+    layer.blocks,
+    selection && ((block) => selection.isWanted(block, layer)),
+  )) {
+    const data = buffer.subarray(0, (end - start) * BLOCK);
+    readSync(file.fd, data, 0, data.length, entry * BLOCK);
+    for (const { number, hash } of blocksOf({ start, data }))
+      if (hash !== index.hash(entry + number - start)) throw damaged(name);
+    device.write({ start, data });
   }
+  progress.advance(layer.blocks);
 }
 
 /** @throws MoverError, and errors of the device */

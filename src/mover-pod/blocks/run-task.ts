@@ -31,7 +31,10 @@ export async function runBlockTask(
 ): Promise<MoverResult> {
   const pathOf = (name: keyof typeof PATHS): string => join(context.directory, PATHS[name]);
   const scratch = pathOf('scratch');
-  const device = await Device.open(pathOf('device'), operation.kind === 'BackupBlocks' ? 'read' : 'write');
+  await using device = await Device.open(
+    pathOf('device'),
+    operation.kind === 'BackupBlocks' ? 'read' : 'write',
+  );
   const place: BlockPlace = {
     device,
     scratch,
@@ -64,8 +67,6 @@ export async function runBlockTask(
       ...(error instanceof MoverError ? error.failure : failure('DeviceFailed', String(error))),
       isUnwritten: !device.isWritten,
     };
-  } finally {
-    await device.close();
   }
 }
 
@@ -75,15 +76,11 @@ async function copyDevice(
   ranges: readonly Range[],
   { device, progress }: BlockPlace,
 ): Promise<void> {
-  const old = await Device.open(path, 'read');
-  try {
-    const present = within(ranges, { start: 0, end: Math.ceil(old.bytes / BLOCK) });
-    progress.expect(blockCount(present));
-    for await (const extent of old.read(present)) {
-      if (!isZero(extent.data)) device.write(extent);
-      progress.advance(extent.data.length / BLOCK);
-    }
-  } finally {
-    await old.close();
+  await using old = await Device.open(path, 'read');
+  const present = within(ranges, { start: 0, end: Math.ceil(old.bytes / BLOCK) });
+  progress.expect(blockCount(present));
+  for await (const extent of old.read(present)) {
+    if (!isZero(extent.data)) device.write(extent);
+    progress.advance(extent.data.length / BLOCK);
   }
 }

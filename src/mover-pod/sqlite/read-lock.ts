@@ -2,10 +2,12 @@
  * Starts a read transaction on an application's SQLite file. That works on a read-only mount, and the kernel ends it
  * with this process. Closing any other descriptor of the file or its `-shm` file would silently release the lock.
  */
+
 import { closeSync, constants, lstatSync, openSync, readSync, realpathSync } from 'node:fs';
 import { DatabaseSync } from 'node:sqlite';
 import { pathToFileURL } from 'node:url';
 import { between, type Millis, millis } from '../../domain/base/time.ts';
+import { deferred } from '../../system/runtime/disposal.ts';
 import { hasCode, ifAccessible } from '../files.ts';
 import type { MoverContext } from '../restic.ts';
 
@@ -25,11 +27,8 @@ export function headerOf(file: string): Buffer {
   const header = Buffer.alloc(32);
   const descriptor = ifAccessible(() => openSync(file, constants.O_RDONLY | constants.O_NONBLOCK));
   if (descriptor === undefined) return Buffer.alloc(0);
-  try {
-    return header.subarray(0, readSync(descriptor, header));
-  } finally {
-    closeSync(descriptor);
-  }
+  using _ = deferred(() => closeSync(descriptor));
+  return header.subarray(0, readSync(descriptor, header));
 }
 
 /** Call it only while the file is not locked. */

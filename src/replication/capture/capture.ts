@@ -14,6 +14,7 @@ import { snapshotSkewWarnings } from '../../domain/data/volumes/snapshots.ts';
 import { excludedSince } from '../../domain/executions/protection/excluded-since.ts';
 import type { PointVolume } from '../../domain/objects/point-format/point.ts';
 import { findKey, type RecoveryKey } from '../../domain/objects/point-format/recovery-key.ts';
+import { deferred } from '../../system/runtime/disposal.ts';
 import { requiredKey } from '../../system/store/store.ts';
 import type { CaptureResult, PublishedPoint, Regions } from '../engine.ts';
 import { manifestKey, pointName } from '../points/layout.ts';
@@ -318,21 +319,18 @@ async function publishPoint(
   const draft = { ...unnamed, name, sequence, addresses, ...(objective === undefined ? {} : { objective }) };
   const like = last?.verifiedAt === undefined || last.point.key !== key.id ? undefined : last.point.manifest;
   busy.add(name);
-  try {
-    const objects = [...included.values()];
-    const point = await publish({ draft, objects, like, key }, store, log, signal);
-    cache.set(scenarioKey(scenario), {
-      point,
-      inputsKey,
-      reads: view.reads(),
-      forbidden,
-      baselines,
-      sourceObjects: { included, chosen },
-      manifestKeys: [...keys, manifestKey(name)],
-      verifiedAt: undefined,
-    });
-    return { kind: 'captured', point };
-  } finally {
-    busy.delete(name);
-  }
+  using _ = deferred(() => busy.delete(name));
+  const objects = [...included.values()];
+  const point = await publish({ draft, objects, like, key }, store, log, signal);
+  cache.set(scenarioKey(scenario), {
+    point,
+    inputsKey,
+    reads: view.reads(),
+    forbidden,
+    baselines,
+    sourceObjects: { included, chosen },
+    manifestKeys: [...keys, manifestKey(name)],
+    verifiedAt: undefined,
+  });
+  return { kind: 'captured', point };
 }

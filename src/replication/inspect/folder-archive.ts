@@ -1,4 +1,5 @@
 /** Lets a client tell the tar archive of a folder from a file that is a tar archive, so that it can name the download. */
+import { closing } from '../../system/runtime/disposal.ts';
 
 const BLOCK = 512;
 
@@ -34,13 +35,12 @@ export async function* joinArchives(
   yield* second;
 }
 
-export interface Peeked {
+/** Disposing of it stops the source. */
+export interface Peeked extends AsyncDisposable {
   /** As long as the mark, unless the data is shorter. */
   readonly head: Buffer;
   /** Includes the head. */
   readonly all: AsyncIterable<Uint8Array>;
-  /** Stops the source. */
-  readonly close: () => Promise<unknown>;
 }
 
 /** @throws what the source throws before the head is complete */
@@ -56,5 +56,5 @@ export async function peek(source: AsyncIterable<Uint8Array>): Promise<Peeked> {
     yield start;
     yield* { [Symbol.asyncIterator]: () => iterator };
   }
-  return { head: start.subarray(0, 2 * BLOCK), all: all(), close: async () => iterator.return?.() };
+  return closing({ head: start.subarray(0, 2 * BLOCK), all: all(), close: async () => iterator.return?.() });
 }

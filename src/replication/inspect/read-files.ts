@@ -184,11 +184,9 @@ export async function* readFile(
   signal: AbortSignal,
 ): AsyncIterable<Uint8Array> {
   const read = readerOf(source, signal);
-  const exact = await readExact('dump', cleaned(typed), read);
-  try {
+  {
+    await using exact = await readExact('dump', cleaned(typed), read);
     if (exact !== undefined && !mayBeArchive(exact.head)) return yield* exact.all;
-  } finally {
-    await exact?.close();
   }
   const { path, node } = await resolvePath(cleaned(typed), (folder) => parseTree(read('tree', folder)));
   if (node === undefined) yield folderMark();
@@ -204,12 +202,8 @@ export async function* listFolder(
   signal: AbortSignal,
 ): AsyncIterable<Uint8Array> {
   const read = readerOf(source, signal);
-  const exact = await readExact('tree', cleaned(typed), read);
-  try {
-    if (exact !== undefined) return yield* linesOf(cleaned(typed), parseTree(exact.all));
-  } finally {
-    await exact?.close();
-  }
+  await using exact = await readExact('tree', cleaned(typed), read);
+  if (exact !== undefined) return yield* linesOf(cleaned(typed), parseTree(exact.all));
   const { path, node } = await resolvePath(cleaned(typed), (folder) => parseTree(read('tree', folder)));
   yield* node === undefined
     ? linesOf(listedName(path), parseTree(read('tree', path)))

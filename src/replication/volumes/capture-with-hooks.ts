@@ -8,7 +8,7 @@ import { withStoppedDatabases } from '../../domain/data/databases/guarantee.ts';
 import { preparingHook } from '../../domain/data/volumes/pvc-users.ts';
 import { isCopied } from '../../domain/data/volumes/storage.ts';
 import type { PointVolume } from '../../domain/objects/point-format/point.ts';
-import { linkAbort } from '../../system/runtime/deadline.ts';
+import { scopedAbort } from '../../system/runtime/deadline.ts';
 import { withCaptureHooks } from '../hooks/hook-order.ts';
 import { captureVolumes, type Settled, type VolumeCaptureResult } from './capture-volumes.ts';
 import { directProblems } from './direct-read.ts';
@@ -36,15 +36,9 @@ export async function captureVolumesWithHooks(
   signal: AbortSignal,
 ): Promise<HookedVolumeCapture> {
   // Planning starts online backups, which must end with the capture, however early that is.
-  const planning = new AbortController();
-  const unfollow = linkAbort(signal, planning);
-  try {
-    const planned = await planVolumeCapture(request, deps, planning.signal);
-    return planned.kind === 'incomplete' ? planned : await captureAsPlanned(planned, deps, signal);
-  } finally {
-    unfollow();
-    planning.abort();
-  }
+  using planning = scopedAbort(signal);
+  const planned = await planVolumeCapture(request, deps, planning.signal);
+  return planned.kind === 'incomplete' ? planned : await captureAsPlanned(planned, deps, signal);
 }
 
 async function captureAsPlanned(

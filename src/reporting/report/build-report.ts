@@ -91,26 +91,11 @@ function measuredOf(report: ExecutionReport | undefined): Pick<ExecutionRecord, 
   return definedFields({ criticalPath: path, network: figures });
 }
 
-function requestOf(
-  { namespace = '', name, uid = '' }: ObjectMeta,
-  {
-    scenario,
-    kind,
-    recoveryPoint,
-    objects,
-    path,
-    leaveOut,
-    acceptEmpty,
-    reason,
-    from,
-    group,
-  }: DRExecutionSpec,
-): ExecutionRecord['execution'] {
-  const request = { namespace, name, uid, scenario, kind, recoveryPoint, reason };
-  return {
-    ...request,
-    ...definedFields({ from, region: group?.region, objects, path, leaveOut, acceptEmpty }),
-  };
+function requestOf(metadata: ObjectMeta, spec: DRExecutionSpec): ExecutionRecord['execution'] {
+  const { namespace = '', name, uid = '' } = metadata;
+  const { scenario, kind, recoveryPoint, reason, from, group, objects, path, leaveOut, acceptEmpty } = spec;
+  const optional = definedFields({ from, region: group?.region, objects, path, leaveOut, acceptEmpty });
+  return { namespace, name, uid, scenario, kind, recoveryPoint, reason, ...optional };
 }
 
 /** The first field manager of the spec is the client that created the object. */

@@ -2,9 +2,11 @@
  * The interface to one Kubernetes cluster. It exposes no client types, so nothing outside `src/system/kube` depends on the
  * client library. Every call takes an AbortSignal, has its own deadline and throws {@link KubeError} on failure.
  */
+
 import type { KubeObject, ObjectRef } from '../../api/object.ts';
 import type { Instant, Millis } from '../../domain/base/time.ts';
 import type { Grant } from '../../domain/records/access/grant.ts';
+import type { NamespacedName } from '../../domain/records/scenario/replicator-subjects.ts';
 import type { CredentialsExpiry } from './client/certificates.ts';
 import type { Key } from './controller/reconciler.ts';
 import type { KubeError } from './errors.ts';
@@ -221,17 +223,9 @@ export interface Cluster {
    * A command that times out keeps running, because the exec protocol cannot stop it.
    * @throws KubeError when the server refuses or cannot reach the Pod's node
    */
-  exec(
-    pod: { readonly namespace: string; readonly name: string },
-    request: ExecRequest,
-    signal: AbortSignal,
-  ): Promise<ExecResult>;
+  exec(pod: NamespacedName, request: ExecRequest, signal: AbortSignal): Promise<ExecResult>;
   /** Connects to the program of a running container until `signal` aborts. @throws KubeError as `exec` does */
-  attach(
-    pod: { readonly namespace: string; readonly name: string },
-    request: AttachRequest,
-    signal: AbortSignal,
-  ): Promise<Attachment>;
+  attach(pod: NamespacedName, request: AttachRequest, signal: AbortSignal): Promise<Attachment>;
   /**
    * Sends one request to a Service through the API server's proxy, so no network route to the Service is needed.
    * @throws KubeError if the API server does not proxy it, for example without RBAC permission or a ready Pod

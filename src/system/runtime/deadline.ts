@@ -2,9 +2,11 @@
  * Helpers for deadlines and cancellation. Signals are linked manually and unlinked when the work ends, because
  * `AbortSignal.any` on a process-lifetime signal would retain a reference for every call.
  */
+
 import { setMaxListeners } from 'node:events';
 import type { Clock, Millis } from '../../domain/base/time.ts';
 import { between, formatDuration, seconds } from '../../domain/base/time.ts';
+import { deferred } from './disposal.ts';
 
 /** The work did not finish before its deadline. */
 export class DeadlineExceededError extends Error {
@@ -54,6 +56,17 @@ export function linkAbort(parent: AbortSignal, controller: AbortController): () 
 /** A shared abort reason. Creating an Error with its stack for each call would double the cost of the call. */
 export const FINISHED = new Error('finished');
 
+/** A controller that aborts with `parent`, or at the end of the block that declares it with `using`. */
+export function scopedAbort(parent?: AbortSignal): AbortController & Disposable {
+  const controller = new AbortController();
+  const unfollow = parent && linkAbort(parent, controller);
+  const end = (): void => {
+    unfollow?.();
+    controller.abort(FINISHED);
+  };
+  return Object.assign(controller, deferred(end));
+}
+
 /**
  * Runs `work` with a signal that aborts after `limit` (with a
  * {@link DeadlineExceededError} as reason) or when `signal` does. It waits for
@@ -69,8 +82,8 @@ export async function withDeadline<T>(
 ): Promise<T> {
   signal.throwIfAborted();
   const bounded = new AbortController();
-  const finished = new AbortController();
-  const unfollow = linkAbort(signal, bounded);
+  using finished = scopedAbort();
+  using _ = deferred(linkAbort(signal, bounded));
   const expired =
     isProgressing === undefined
       ? clock.sleep(limit, finished.signal)
@@ -80,12 +93,7 @@ export async function withDeadline<T>(
     // The sleep rejects only because the work finished first.
     () => undefined,
   );
-  try {
-    return await work(bounded.signal);
-  } finally {
-    unfollow();
-    finished.abort(FINISHED);
-  }
+  return await work(bounded.signal);
 }
 
 const PROGRESS_POLL_INTERVAL = seconds(10);
@@ -173,12 +181,6 @@ export async function waitAtMost(
   work: Promise<unknown>,
   signal: AbortSignal,
 ): Promise<void> {
-  const timer = new AbortController();
-  const unfollow = linkAbort(signal, timer);
-  try {
-    await Promise.race([work, clock.sleep(limit, timer.signal)]);
-  } finally {
-    unfollow();
-    timer.abort(FINISHED);
-  }
+  using timer = scopedAbort(signal);
+  await Promise.race([work, clock.sleep(limit, timer.signal)]);
 }

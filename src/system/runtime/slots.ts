@@ -1,5 +1,7 @@
 /** Limits how much work runs at once under a key. Waiting work starts in the order of its deadlines. */
+
 import { onAbort } from './deadline.ts';
+import { deferred } from './disposal.ts';
 
 export interface SlotRequest {
   readonly key: string;
@@ -83,11 +85,8 @@ export function createSlots(): Slots {
     isAwaited: (key) => [...waiting].some((waiter) => waiter.key === key),
     run: async (request, signal, work) => {
       await acquire(request, signal);
-      try {
-        return await work();
-      } finally {
-        release(request);
-      }
+      using _ = deferred(() => release(request));
+      return await work();
     },
   };
 }

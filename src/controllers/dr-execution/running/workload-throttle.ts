@@ -8,6 +8,7 @@
 import { type Clock, millis, seconds } from '../../../domain/base/time.ts';
 import { FIRST_FAILOVERS } from '../../../domain/executions/failover-queue/order.ts';
 import { FINISHED, waitAtMost } from '../../../system/runtime/deadline.ts';
+import { deferred } from '../../../system/runtime/disposal.ts';
 
 /** Enough to keep a controller busy. With its default rate limit, it needs about a second for them. */
 export const MAX_BACKLOG = 4;
@@ -88,12 +89,9 @@ export function createWorkloadThrottle(clock: Clock) {
       const waiter = { ...member, execution, grant };
       waiters.add(waiter);
       dispatch();
-      try {
-        await waitAtMost(clock, MAX_WAIT, granted, signal);
-        return waiters.has(waiter) ? undefined : await granted;
-      } finally {
-        waiters.delete(waiter);
-      }
+      using _ = deferred(() => waiters.delete(waiter));
+      await waitAtMost(clock, MAX_WAIT, granted, signal);
+      return waiters.has(waiter) ? undefined : await granted;
     },
   };
 }

@@ -8,7 +8,7 @@ import type { Cluster } from '../../../system/kube/cluster.ts';
 import { sharedClient } from '../../../system/kube/confined-cluster.ts';
 import { NAMESPACES } from '../../../system/kube/resource-types.ts';
 import { outcomeOf, withSecondAttempt } from '../../../system/request-outcome.ts';
-import { FINISHED, linkAbort, withinDeadline } from '../../../system/runtime/deadline.ts';
+import { scopedAbort, withinDeadline } from '../../../system/runtime/deadline.ts';
 import { answerWithin } from '../../optional-read.ts';
 import type { StepContext } from './step.ts';
 
@@ -40,8 +40,7 @@ export async function whileSourceAnswers(
   signal: AbortSignal,
   work: (signal: AbortSignal) => Promise<Observation>,
 ): Promise<Observation> {
-  const stop = new AbortController();
-  const unlink = linkAbort(signal, stop);
+  using stop = scopedAbort(signal);
   let probing = probe(source.cluster, clock, stop.signal);
   const watch = async (): Promise<Observation> => {
     for (;;) {
@@ -59,12 +58,7 @@ export async function whileSourceAnswers(
     const message = isLate ? `${source.cluster.name} is too slow` : outcome.error.message;
     return { kind: isLate || (step.attempts ?? 0) + 1 >= MAX_ATTEMPTS ? 'failed' : 'blocked', message };
   };
-  try {
-    const observation = await Promise.race([attempt(), watch()]);
-    // The next run would begin to count the silence again.
-    return observation.kind === 'waiting' ? ((await probing) ?? observation) : observation;
-  } finally {
-    stop.abort(FINISHED);
-    unlink();
-  }
+  const observation = await Promise.race([attempt(), watch()]);
+  // The next run would begin to count the silence again.
+  return observation.kind === 'waiting' ? ((await probing) ?? observation) : observation;
 }

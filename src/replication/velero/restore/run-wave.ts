@@ -2,6 +2,7 @@
  * Runs one wave: a Velero Restore of the selected objects of a point that are missing from the target. Returns
  * Velero's result for each object.
  */
+
 import { groupOf, isPresent, type KubeObject, parseRefKey } from '../../../api/object.ts';
 import { millis, minutes, toRfc3339 } from '../../../domain/base/time.ts';
 import { awaitsDataMover } from '../../../domain/data/volumes/pvc-data-state.ts';
@@ -9,6 +10,7 @@ import type { Cluster } from '../../../system/kube/cluster.ts';
 import { createIfAbsent, MAX_PARALLEL_REQUESTS } from '../../../system/kube/requests.ts';
 import { NAMESPACES } from '../../../system/kube/resource-types.ts';
 import { orError } from '../../../system/runtime/deadline.ts';
+import { deferred } from '../../../system/runtime/disposal.ts';
 import type { Log } from '../../../system/runtime/log.ts';
 import { inParallel } from '../../../system/runtime/parallel.ts';
 import { type Store, StoreError } from '../../../system/store/store.ts';
@@ -152,17 +154,14 @@ async function awaitWave(
   const type = await veleroType(cluster, 'Restore', signal);
   const followed = { cluster, type, namespace: settings.namespace, name };
   busy.add(name);
-  try {
-    const options = { snapshots: minutes(5), maxWait: MAX_WAIT_PER_CALL };
-    const { stage } = await untilEnded(followed, options, wave, signal);
-    if (!isEnd(stage)) return { kind: 'unfinished', message: await describeWait(followed, stage, signal) };
-    const { failed, warnings } = await readRestoreOutcome(name, keys, stage, wave, signal);
-    await removeWave(name, wave, signal);
-    const pvcs = await dataMoverPvcs(keys, point, cluster, signal);
-    return { kind: 'ended', failed: new Map([...failed, ...unpopulatedPvcs(pvcs)]), warnings };
-  } finally {
-    busy.delete(name);
-  }
+  using _ = deferred(() => busy.delete(name));
+  const options = { snapshots: minutes(5), maxWait: MAX_WAIT_PER_CALL };
+  const { stage } = await untilEnded(followed, options, wave, signal);
+  if (!isEnd(stage)) return { kind: 'unfinished', message: await describeWait(followed, stage, signal) };
+  const { failed, warnings } = await readRestoreOutcome(name, keys, stage, wave, signal);
+  await removeWave(name, wave, signal);
+  const pvcs = await dataMoverPvcs(keys, point, cluster, signal);
+  return { kind: 'ended', failed: new Map([...failed, ...unpopulatedPvcs(pvcs)]), warnings };
 }
 
 async function describeWait(followed: Followed, stage: Stage, signal: AbortSignal) {

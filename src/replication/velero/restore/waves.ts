@@ -2,7 +2,9 @@
  * Batches concurrent restore requests into waves. Velero runs one Restore at a time and each takes seconds, so units
  * that start together share a Restore, and requests that arrive in the meantime go into the next.
  */
+
 import { type Clock, millis } from '../../../domain/base/time.ts';
+import { deferred } from '../../../system/runtime/disposal.ts';
 
 /** Restores all of these objects. Every caller in the wave receives the same result. */
 export type RunWave<Context, Answer> = (
@@ -49,13 +51,10 @@ export function createWaves<Context, Answer>(
   };
   const drain = async (): Promise<void> => {
     isRunning = true;
-    try {
-      // This sleep cannot be aborted, because the signals belong to the individual callers.
-      await clock.sleep(BATCH_WINDOW, new AbortController().signal);
-      while (waiting[0] !== undefined) await runNext(waiting[0].context);
-    } finally {
-      isRunning = false;
-    }
+    using _ = deferred(() => (isRunning = false));
+    // This sleep cannot be aborted, because the signals belong to the individual callers.
+    await clock.sleep(BATCH_WINDOW, new AbortController().signal);
+    while (waiting[0] !== undefined) await runNext(waiting[0].context);
   };
   return {
     join: async (keys, signal, context) => {

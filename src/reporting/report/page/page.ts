@@ -3,11 +3,14 @@
  * the result, the data loss and the duration come first. The page loads
  * no resources, runs no scripts and escapes all user text.
  */
+
 import { createHash } from 'node:crypto';
 import { isFields } from '../../../api/fields.ts';
+import { stepKind } from '../../../api/v1alpha1/dr-execution.ts';
 import { counted } from '../../../domain/base/first-few.ts';
 import { elapsed, formatDuration, fromRfc3339, millis } from '../../../domain/base/time.ts';
 import { type StepSpan, spanOf } from '../../../domain/executions/report/critical-path.ts';
+import { describeStep } from '../../../domain/records/journal/step-kinds.ts';
 import { isCheck } from '../build-report.ts';
 import type { ExecutionRecord, ReportObjective, ReportStep } from '../report.ts';
 import { describeRequester, headline, moment } from '../text.ts';
@@ -159,24 +162,6 @@ function networkTable({ network = [] }: ExecutionRecord): Markup | undefined {
 <p class="soft">Measured from the objective cluster. The link between the two regions was not measured.</p>`;
 }
 
-/** Labels of step kinds. Other kinds are shown by name. */
-const STEP_LABELS: Readonly<Record<string, string>> = {
-  DNS: 'Switch DNS record',
-  Close: 'Fence the previous region',
-  Capture: 'Capture the final recovery point',
-  Clear: 'Remove leftover objects',
-  SelfFence: 'Fence the previous region through the bucket',
-  Open: 'Unfence the target region',
-  PrepareDemotion: 'Prepare the demotion of',
-  Demote: 'Demote',
-  StartPromotion: 'Start the promotion of',
-  Promote: 'Promote',
-  Revert: 'Roll back the promotion of',
-  Clone: 'Test the replica of',
-  Withdraw: 'Roll back: fence the target region',
-  Reopen: 'Roll back: unfence the original region',
-};
-
 /** The report's timeline: steps in order of their start, each with a bar. */
 function stepsTable(steps: readonly ReportStep[]): Markup {
   const inOrder = steps.toSorted((a, b) => startOf(a) - startOf(b));
@@ -194,12 +179,13 @@ const endOf = (step: ReportStep): number =>
 
 function row(step: ReportStep, all: { readonly from: number; readonly to: number }): Markup {
   const { id, kind, phase, startedAt, message, notes = [] } = step;
-  const subject = id.includes('/') ? ` ${id.slice(id.indexOf('/') + 1)}` : '';
+  // A report of a later version may have a kind that this one does not know.
+  const known = stepKind.safeParse(kind).data;
   const span = spanOf(step);
   return html`<tr><td class="time">${startedAt === undefined ? 'never' : moment(startedAt).slice(11, 19)}</td>
 <td class="time">${span === undefined ? '' : formatDuration(millis(Math.max(0, elapsed(span.from, span.to))))}</td>
 <td>${span === undefined ? undefined : bar(step, span, all)}</td>
-<td>${STEP_LABELS[kind] ?? kind}${subject}</td>
+<td>${known === undefined ? id : describeStep({ id, kind: known })}</td>
 <td>${mark(phase)} ${message}${notes.map((note) => html`<br>${note}`)}</td></tr>
 `;
 }

@@ -76,12 +76,10 @@ export function credentialsExpiry(
   token: string | undefined,
   validity: Validity | undefined,
 ): CredentialsExpiry | undefined {
-  const expiries: CredentialsExpiry[] = [];
-  const expiry = timeOf('exp', token);
-  if (expiry !== undefined) expiries.push({ of: 'token', at: expiry, since: timeOf('iat', token) });
-  if (validity !== undefined)
-    expiries.push({ of: 'client certificate', at: validity.notAfter, since: validity.notBefore });
-  return expiries.toSorted((a, b) => a.at - b.at)[0];
+  const at = timeOf('exp', token);
+  if (validity !== undefined && (at === undefined || validity.notAfter < at))
+    return { of: 'client certificate', at: validity.notAfter, since: validity.notBefore };
+  return at === undefined ? undefined : { of: 'token', at, since: timeOf('iat', token) };
 }
 
 /** Reads the unverified claims of a JSON Web Token, as issued by `kubectl create token`. Other tokens have none. */

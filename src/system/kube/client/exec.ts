@@ -7,13 +7,15 @@ import { arrayAt, numberAt, textAt } from '../../../api/fields.ts';
 import type { Clock } from '../../../domain/base/time.ts';
 import type { NamespacedName } from '../../../domain/records/scenario/replicator-subjects.ts';
 import { DeadlineExceededError, orAborted, withDeadline } from '../../runtime/deadline.ts';
+import { deferred } from '../../runtime/disposal.ts';
 import type { Attachment, AttachRequest, ExecRequest, ExecResult } from '../cluster.ts';
 import { KubeError } from '../errors.ts';
+import { PODS } from '../resource-types.ts';
 import type { ApiRequest } from './api-request.ts';
 import type { MessageSocket } from './connection-pool.ts';
 import { type CallContext, describeCall, errorFromFailure, malformed } from './status-error.ts';
 import type { Transport, TransportOptions } from './transport.ts';
-import { parseFields } from './wire.ts';
+import { objectPath, parseFields, query } from './wire.ts';
 
 const NORMAL_CLOSURE = 1000;
 
@@ -66,8 +68,7 @@ export async function attach(
   signal: AbortSignal,
 ): Promise<Attachment> {
   const context = { cluster: transport.cluster, verb: 'attach', kind: 'Pod', name: `${namespace}/${name}` };
-  const search = new URLSearchParams({ container, stdin: 'true', stdout: 'true' });
-  const path = `${podPath(namespace, name)}/attach?${search.toString()}`;
+  const path = `${objectPath(PODS, { namespace, name })}/attach${query({ container, stdin: true, stdout: true })}`;
   const handshake = handshakeOf(context, path);
   const socket = await transport.webSocket(handshake, EXEC_PROTOCOL, signal);
   const reader = new ExecReader(undefined, onLine, MAX_LINE_BYTES);
@@ -89,15 +90,12 @@ const handshakeOf = (context: CallContext, path: string): ApiRequest => ({
   repeat: 'once',
 });
 
-const podPath = (namespace: string, name: string): string =>
-  `/api/v1/namespaces/${encodeURIComponent(namespace)}/pods/${encodeURIComponent(name)}`;
-
 function pathOf({ namespace, name }: NamespacedName, { container, command, input }: ExecRequest): string {
   const search = new URLSearchParams({ container, stdout: 'true', stderr: 'true' });
   if (input !== undefined) search.set('stdin', 'true');
   for (const part of command) search.append('command', part);
   // URLSearchParams encodes a space as `+`, which Go servers accept in a query.
-  return `${podPath(namespace, name)}/exec?${search.toString()}`;
+  return `${objectPath(PODS, { namespace, name })}/exec?${search.toString()}`;
 }
 
 /**
@@ -123,11 +121,8 @@ async function readUntilExit(
     socket.on('close', () => resolve());
   });
   socket.resume();
-  try {
-    await orAborted(finished, signal);
-  } finally {
-    socket.terminate();
-  }
+  using _ = deferred(() => socket.terminate());
+  await orAborted(finished, signal);
 }
 
 // Parses the WebSocket messages of a Pod's `exec` subresource. Each message starts with a channel number, and the
@@ -164,11 +159,7 @@ export class ExecReader {
   /** The unfinished line, with one character for each byte, because a message may end inside a character. */
   #line = '';
 
-  constructor(
-    limit: number = MAX_OUTPUT_BYTES,
-    onLine?: (line: string) => void,
-    lineLimit: number = MAX_OUTPUT_BYTES,
-  ) {
+  constructor(limit = MAX_OUTPUT_BYTES, onLine?: (line: string) => void, lineLimit = MAX_OUTPUT_BYTES) {
     this.#lineLimit = lineLimit;
     this.#onLine = onLine;
     this.#limit = limit;

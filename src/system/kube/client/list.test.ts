@@ -17,7 +17,6 @@ function answering(answers: readonly (object | KubeError)[]): Transport & { read
   return {
     paths,
     cluster: 'test',
-    host: 'test',
     call: async ({ path }): Promise<ApiResponse> => {
       paths.push(path);
       const next = left.shift();

@@ -45,19 +45,10 @@ export async function listAll(
 async function listOnce(
   transport: Transport,
   type: ResourceType,
-  {
-    namespace,
-    labelSelector,
-    fieldSelector,
-    keep,
-    transform,
-    onEstimate,
-    attempts,
-    isUrgent,
-    pageSize,
-  }: Listing,
+  options: Listing,
   signal: AbortSignal,
 ): Promise<ObjectList> {
+  const { namespace, labelSelector, fieldSelector, keep, transform, attempts, isUrgent, pageSize } = options;
   const items: KubeObject[] = [];
   const context = { cluster: transport.cluster, verb: 'list', kind: type.kind };
   const fallback = { apiVersion: apiVersionOf(type), kind: type.kind };
@@ -85,7 +76,7 @@ async function listOnce(
     next = textAt(page.document, 'metadata', 'continue');
     if (next === undefined || next === '') return { items, resourceVersion };
     const remaining = numberAt(page.document, 'metadata', 'remainingItemCount');
-    if (remaining !== undefined) onEstimate?.(count + remaining);
+    if (remaining !== undefined) options.onEstimate?.(count + remaining);
   }
 }
 

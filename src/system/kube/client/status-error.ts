@@ -4,7 +4,7 @@
  * and bodies are never included.
  */
 
-import { arrayAt, isFields, parseJson, textAt } from '../../../api/fields.ts';
+import { arrayAt, parseJson, textAt } from '../../../api/fields.ts';
 import { truncate } from '../../../api/truncate.ts';
 import { classifyNetworkError, type NetworkErrorCategory } from '../../../domain/base/network-errors.ts';
 import { formatDuration } from '../../../domain/base/time.ts';
@@ -94,7 +94,6 @@ const IMMUTABLE_FIELD =
 
 function parseStatus(body: string): ParsedStatus {
   const answer = parseJson(body);
-  if (!isFields(answer)) return { reason: '', message: '', withoutValues: '', unchangeable: [] };
   const reason = textAt(answer, 'reason') ?? '';
   const causes = arrayAt(answer, 'details', 'causes');
   const fieldsOf = (some: readonly unknown[]): readonly string[] =>

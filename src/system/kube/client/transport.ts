@@ -44,7 +44,6 @@ const CONNECTION_ATTEMPTS = 3;
 
 export interface Transport {
   readonly cluster: string;
-  readonly host: string;
   /** @throws KubeError; the signal's reason if the caller aborted */
   call(request: ApiRequest, signal: AbortSignal): Promise<ApiResponse>;
   /**
@@ -126,7 +125,6 @@ export function createTransport(connection: Connection, options: TransportOption
   };
   return {
     cluster: options.cluster,
-    host: connection.host,
     call: (request, signal) => observed(caller, request, signal, () => call(caller, request, signal)),
     stream: (request, signal) => observed(caller, request, signal, () => openStream(caller, request, signal)),
     pass: (request, maxBytes, signal) =>
@@ -332,16 +330,11 @@ async function sendOnce(caller: Caller, use: PoolKind, request: ApiRequest, sign
   return startHttp(via, toHttp(caller.connection, request, via.headers, signal));
 }
 
-function openStream(
-  caller: Caller,
-  request: ApiRequest,
-  signal: AbortSignal,
-): Promise<AsyncIterable<Uint8Array>> {
+function openStream(caller: Caller, request: ApiRequest, signal: AbortSignal) {
   return openWithin(caller.options.clock, limitOf(caller, request), signal, async (open) => {
-    const response = await sendOnce(caller, 'watches', request, open);
-    if (response.statusCode === 200) return watched(caller, response.body, signal);
-    const context = contextOf(caller.options.cluster, request);
-    throw errorFromResponse(response.statusCode, await response.body.text(), context);
+    const { statusCode, body } = await sendOnce(caller, 'watches', request, open);
+    if (statusCode === 200) return watched(caller, body, signal);
+    throw errorFromResponse(statusCode, await body.text(), contextOf(caller.options.cluster, request));
   });
 }
 

@@ -6,6 +6,7 @@
  * A deposed leader always stops in time: it counts from before it sent its last successful renewal, while the others
  * count from after they observed it, and it stops `leaseDuration - renewDeadline` before they may take over.
  */
+
 import {
   type Clock,
   elapsed,
@@ -19,6 +20,7 @@ import {
 } from '../../../domain/base/time.ts';
 import type { Random } from '../../runtime/backoff.ts';
 import { linkAbort, onAbort, orAborted, withDeadline } from '../../runtime/deadline.ts';
+import { deferred } from '../../runtime/disposal.ts';
 import { describeError, type Log } from '../../runtime/log.ts';
 import type { LeaseLock, ObservedLease } from './lease-lock.ts';
 
@@ -142,13 +144,14 @@ async function awaitWork(
   ended: AbortSignal,
 ): Promise<void> {
   const overdue = new AbortController();
-  const undo = onAbort(term.lost.signal, () => {
+  const startLimit = (): void => {
     clock.sleep(timing.leaseDuration, ended).then(
       () => overdue.abort(new WorkNotEndedError(timing.leaseDuration)),
       // Rejects when it has ended.
       () => undefined,
     );
-  });
+  };
+  using _ = deferred(onAbort(term.lost.signal, startLimit));
   try {
     await orAborted(work, overdue.signal);
   } catch (error) {
@@ -157,8 +160,6 @@ async function awaitWork(
     // Aborted work usually ends by throwing the abort reason. Any other error is logged.
     if (error !== reason)
       log.warn({ error: describeError(error) }, "the leader's work failed while stopping");
-  } finally {
-    undo();
   }
 }
 

@@ -1,4 +1,5 @@
 /** Stores the leader election record in a coordination.k8s.io Lease. */
+
 import { numberAt, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import {
@@ -10,6 +11,8 @@ import {
   toRfc3339,
   toSeconds,
 } from '../../../domain/base/time.ts';
+import type { NamespacedName } from '../../../domain/records/scenario/replicator-subjects.ts';
+import { orError } from '../../runtime/deadline.ts';
 import type { Cluster, Urgency } from '../cluster.ts';
 import { KubeError } from '../errors.ts';
 import { LEASES } from '../resource-types.ts';
@@ -48,10 +51,7 @@ export interface LeaseLock {
 const URGENT: Urgency = { isUrgent: true };
 const PARENT_ANNOTATION = 'antipode.dev/parent-lease';
 
-export function leaseLock(
-  cluster: Cluster,
-  key: { readonly namespace: string; readonly name: string },
-): LeaseLock {
+export function leaseLock(cluster: Cluster, key: NamespacedName): LeaseLock {
   return {
     name: `${key.namespace}/${key.name}`,
     read: async (signal) => {
@@ -61,15 +61,11 @@ export function leaseLock(
     write: async (record, version, signal) => {
       const lease = leaseOf(record, key, version);
       const create = version === undefined;
-      try {
-        return observed(
-          await (create ? cluster.create(lease, signal) : cluster.replace(lease, signal, URGENT)),
-        );
-      } catch (error) {
-        if (error instanceof KubeError && (create ? LOST_CREATE : LOST_REPLACE).has(error.code))
-          return undefined;
-        throw error;
-      }
+      const request = create ? cluster.create(lease, signal) : cluster.replace(lease, signal, URGENT);
+      const written = await orError(request, KubeError);
+      if (!(written instanceof KubeError)) return observed(written);
+      if ((create ? LOST_CREATE : LOST_REPLACE).has(written.code)) return undefined;
+      throw written;
     },
   };
 }
@@ -80,7 +76,7 @@ const LOST_REPLACE: ReadonlySet<string> = new Set(['Conflict', 'NotFound']);
 
 function leaseOf(
   record: LeaseRecord,
-  { namespace, name }: { readonly namespace: string; readonly name: string },
+  { namespace, name }: NamespacedName,
   resourceVersion: string | undefined,
 ): KubeObject {
   return {

@@ -1,4 +1,5 @@
 /** Obtains a region's token from the kubelet's projected file, or from a cloud. Each SDK is loaded on first use. */
+
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { STSClientConfig } from '@aws-sdk/client-sts';
@@ -8,6 +9,7 @@ import { at, textAt } from '../../../api/fields.ts';
 import { eksCluster, type RegionIdentity, tokenAudience } from '../../../api/region-identities.ts';
 import type { ProxyFor } from '../../../domain/base/proxy.ts';
 import { type Clock, fromRfc3339, instant, minutes, toSeconds } from '../../../domain/base/time.ts';
+import { deferred } from '../../runtime/disposal.ts';
 import { claimsOf, credentialsExpiry } from '../client/certificates.ts';
 import { proxiedHttpsAgent } from '../client/tunnel.ts';
 import type { IssuedToken, IssueToken, TokenRequest } from './region-logins.ts';
@@ -67,6 +69,7 @@ async function eksToken(
   const requestHandler = { httpsAgent: proxiedHttpsAgent(proxyFor) };
   // The operator's own region wins if it is known, so that renewal continues while the cluster's region is down.
   const sts = new STSClient({ region, ...aws, requestHandler, maxAttempts: 1 });
+  using _ = deferred(() => sts.destroy());
   const assume = async (RoleArn: string) => {
     const input = { RoleArn, RoleSessionName: 'antipode', DurationSeconds: toSeconds(EKS_LIFETIME) };
     const { Credentials: role } = await sts.send(new AssumeRoleCommand(input), { abortSignal });
@@ -79,32 +82,28 @@ async function eksToken(
       expiration: role.Expiration,
     };
   };
-  try {
-    const credentials = await (roleARN === undefined ? sts.config.credentials() : assume(roleARN));
-    const { SignatureV4 } = await import('@smithy/signature-v4');
-    const signer = new SignatureV4({ service: 'sts', region, credentials, sha256: sts.config.sha256 });
-    const hostname = `sts.${region}.amazonaws.com${region.startsWith('cn-') ? '.cn' : ''}`;
-    const now = clock.now();
-    const { query = {} } = await signer.presign(
-      {
-        method: 'GET',
-        protocol: 'https:',
-        hostname,
-        path: '/',
-        query: { Action: 'GetCallerIdentity', Version: '2011-06-15' },
-        headers: { host: hostname, 'x-k8s-aws-id': name },
-      },
-      { expiresIn: 60, signingDate: new Date(now) },
-    );
-    const url = new URL(`https://${hostname}/`);
-    for (const [key, value] of Object.entries(query)) url.searchParams.set(key, String(value));
-    return {
-      token: `k8s-aws-v1.${Buffer.from(url.href).toString('base64url')}`,
-      expiresAt: instant(Math.min(now + EKS_LIFETIME, credentials.expiration?.getTime() ?? Infinity)),
-    };
-  } finally {
-    sts.destroy();
-  }
+  const credentials = await (roleARN === undefined ? sts.config.credentials() : assume(roleARN));
+  const { SignatureV4 } = await import('@smithy/signature-v4');
+  const signer = new SignatureV4({ service: 'sts', region, credentials, sha256: sts.config.sha256 });
+  const hostname = `sts.${region}.amazonaws.com${region.startsWith('cn-') ? '.cn' : ''}`;
+  const now = clock.now();
+  const { query = {} } = await signer.presign(
+    {
+      method: 'GET',
+      protocol: 'https:',
+      hostname,
+      path: '/',
+      query: { Action: 'GetCallerIdentity', Version: '2011-06-15' },
+      headers: { host: hostname, 'x-k8s-aws-id': name },
+    },
+    { expiresIn: 60, signingDate: new Date(now) },
+  );
+  const url = new URL(`https://${hostname}/`);
+  for (const [key, value] of Object.entries(query)) url.searchParams.set(key, String(value));
+  return {
+    token: `k8s-aws-v1.${Buffer.from(url.href).toString('base64url')}`,
+    expiresAt: instant(Math.min(now + EKS_LIFETIME, credentials.expiration?.getTime() ?? Infinity)),
+  };
 }
 
 const CLOUD_PLATFORM_SCOPE = 'https://www.googleapis.com/auth/cloud-platform';

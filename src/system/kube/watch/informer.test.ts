@@ -59,7 +59,6 @@ async function pausesOf(server: {
   };
   const transport: Transport = {
     cluster: 'west',
-    host: 'west.test:6443',
     call: unexpected,
     stream,
     pass: () => Promise.reject(new Error('not expected')),

@@ -19,7 +19,7 @@ import {
   type Tick,
 } from '../../../domain/base/time.ts';
 import { type BackoffPolicy, backoffDelay, type Random, randomBetween } from '../../runtime/backoff.ts';
-import { linkAbort, orAborted } from '../../runtime/deadline.ts';
+import { linkAbort, orAborted, scopedAbort } from '../../runtime/deadline.ts';
 import { describeError, type Log } from '../../runtime/log.ts';
 import { errorFromFailure } from '../client/status-error.ts';
 import type { Transport } from '../client/transport.ts';
@@ -125,8 +125,8 @@ class SilentWatchError extends Error {
 /** @throws what opening or reading throws; SilentWatchError; the reason of the stop */
 export async function watch(running: InformerState): Promise<WatchEnd> {
   const { transport, clock } = running.deps;
-  const attempt = new AbortController();
-  const unfollow = linkAbort(running.stopped, attempt);
+  // Its end releases the connection if the stream was not read to the end.
+  using attempt = scopedAbort(running.stopped);
   try {
     const bytes = await transport.stream(watchRequest(running), attempt.signal);
     // The server accepted our resourceVersion and sends newer events immediately, so the cache counts as current.
@@ -145,10 +145,6 @@ export async function watch(running: InformerState): Promise<WatchEnd> {
   } catch (error) {
     attempt.signal.throwIfAborted();
     throw error;
-  } finally {
-    unfollow();
-    // Releases the connection if the stream was not read to the end.
-    attempt.abort();
   }
 }
 
