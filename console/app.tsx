@@ -93,7 +93,7 @@ export function App() {
         {!world.isListed || world.liveness === undefined ? (
           <Title>Reading the cluster…</Title>
         ) : world.areScenariosKnown ? (
-          <Page route={route} lost={failedRegions[0]} />
+          <Page route={route} />
         ) : (
           <Unreadable isConnected={world.connectionError === undefined} />
         )}
@@ -113,17 +113,11 @@ const Unreadable = ({ isConnected }: { isConnected: boolean }) => (
   </header>
 );
 
-function Page({ route, lost }: { route: Route; lost: string | undefined }): ComponentChildren {
+function Page({ route }: { route: Route }): ComponentChildren {
   switch (route.page) {
     case 'scenario':
     case 'failover':
-      return (
-        <Scenario
-          key={`${route.namespace}/${route.name}`}
-          {...route}
-          isDialogOpen={route.page === 'failover'}
-        />
-      );
+      return <Scenario key={`${route.namespace}/${route.name}`} {...route} />;
     case 'execution':
       return <Execution key={`${route.namespace}/${route.name}`} {...route} />;
     case 'new':
@@ -132,8 +126,6 @@ function Page({ route, lost }: { route: Route; lost: string | undefined }): Comp
       return <Change key={`${route.namespace}/${route.name}`} {...route} />;
     case 'region':
       return <Region key={route.name} name={route.name} />;
-    case 'failovers':
-      return lost === undefined ? <Overview /> : <Region key={lost} name={lost} />;
     case 'overview':
       return <Overview />;
   }

@@ -4,7 +4,6 @@ import { executionHref, routeOf, scenarioHref } from './route.ts';
 it.each([
   ['', { page: 'overview' }],
   ['#/', { page: 'overview' }],
-  ['#/failovers', { page: 'failovers' }],
   ['#/new', { page: 'new', step: 0 }],
   ['#/new/x', { page: 'new', step: 0 }],
   ['#/change/dr/shop/3', { page: 'change', namespace: 'dr', name: 'shop', step: 2 }],

@@ -1,13 +1,13 @@
 /**
  * Maps the URL hash to a page: `#/`, `#/scenario/<namespace>/<name>` and `#/execution/<namespace>/<name>`. `#/new` and
  * `#/change/…` open the wizard, and may end with a step. `#/failover/…` is the scenario page with the failover dialog
- * open, and `#/failovers` is the page of the region that is down, like `#/region/<name>`. Pure.
+ * open, and `#/region/<name>` is the page of a region. Pure.
  */
 import type { NamespacedName } from '../src/domain/records/scenario/replicator-subjects.ts';
 
 type Page = 'scenario' | 'failover' | 'execution';
 export type Route =
-  | { readonly page: 'overview' | 'failovers' }
+  | { readonly page: 'overview' }
   | { readonly page: 'new'; readonly step: number }
   | ({ readonly page: 'change'; readonly step: number } & NamespacedName)
   | { readonly page: 'region'; readonly name: string }
@@ -15,7 +15,6 @@ export type Route =
 
 export function routeOf(hash: string): Route {
   const [page, namespace, name, step] = hash.replace(/^#\/?/, '').split('/').map(decoded);
-  if (page === 'failovers') return { page };
   if (page === 'new') return { page, step: stepOf(namespace) };
   if (page === 'change' && namespace && name) return { page, namespace, name, step: stepOf(step) };
   if (page === 'region' && namespace) return { page, name: namespace };

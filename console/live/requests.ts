@@ -1,7 +1,9 @@
 /** Requests to the console's server, which forwards them to the API server with the user's own credentials. */
+
 import { z } from 'zod';
 import { API_VERSION } from '../../src/api/v1alpha1/common.ts';
-import { type Instant, instant } from '../../src/domain/base/time.ts';
+import type { Instant } from '../../src/domain/base/time.ts';
+import { fromRfc3339 } from '../../src/domain/base/time.ts';
 
 export const API = `/api/kube/apis/${API_VERSION}`;
 
@@ -39,10 +41,7 @@ function refusalIn(text: string): Partial<z.infer<typeof refusal>> {
 }
 
 /** The server's time, which is used because the device's clock may be wrong. */
-export function timeOf(response: Response): Instant | undefined {
-  const at = Date.parse(response.headers.get('date') ?? '');
-  return Number.isNaN(at) ? undefined : instant(at);
-}
+export const timeOf = ({ headers }: Response): Instant | undefined => fromRfc3339(headers.get('date') ?? '');
 
 const CONTENT_TYPES = { POST: 'application/json', PATCH: 'application/merge-patch+json' } as const;
 

@@ -1,17 +1,7 @@
 import { expect, it } from 'vitest';
 import { instant } from '../../src/domain/base/time.ts';
-import { formatMessage, shortName, size } from './names.ts';
+import { formatMessage, shortName } from './names.ts';
 import { exact } from './timestamp.ts';
-
-it.each([
-  [0, '0 B'],
-  [999, '999 B'],
-  [1000, '1.0 kB'],
-  [41_000_000, '41 MB'],
-  [5e16, '50000 TB'],
-])('%d bytes are %s', (bytes, text) => {
-  expect(size(bytes)).toBe(text);
-});
 
 it('names an object by its kind and name, and a step without an object by its ID', () => {
   expect(shortName('StatefulSet.apps/shop/db')).toBe('StatefulSet db');

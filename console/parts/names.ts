@@ -1,4 +1,4 @@
-/** Formats object keys, counts, sizes and messages for display. Pure. */
+/** Formats object keys, counts and messages for display. Pure. */
 import { formatTimestamps } from './timestamp.ts';
 
 /** Splits a key such as `Deployment.apps/shop/web`. The API group is dropped, because few kinds need it. */
@@ -18,13 +18,6 @@ export const shortName = (key: string): string => {
 
 export const count = (n: number, one: string, many = `${one}s`): string =>
   `${n.toLocaleString('en')} ${n === 1 ? one : many}`;
-
-const UNITS = ['B', 'kB', 'MB', 'GB', 'TB'];
-export function size(bytes: number): string {
-  const power = Math.min(UNITS.length - 1, Math.max(0, Math.floor(Math.log10(Math.max(1, bytes)) / 3)));
-  const value = bytes / 1000 ** power;
-  return `${value < 10 && power > 0 ? value.toFixed(1) : Math.round(value)} ${UNITS[power]}`;
-}
 
 /**
  * Prepares a message from the cluster for display: formats its timestamps and adds a full stop. It does not capitalise

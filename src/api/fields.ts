@@ -62,18 +62,23 @@ export function textsAt(value: unknown, ...path: readonly string[]): string[] {
   return arrayAt(value, ...path).filter((item) => typeof item === 'string');
 }
 
-/** Returns the named fields that are present. */
-export function pick<T>(
-  fields: Readonly<Record<string, T>> | undefined,
-  names: readonly string[],
-): Record<string, T> {
-  return Object.fromEntries(Object.entries(fields ?? {}).filter(([name]) => names.includes(name)));
-}
+type Entries<T> = Readonly<Record<string, T>> | undefined;
 
-export const omit = <T>(
-  fields: Readonly<Record<string, T>> = {},
-  names: readonly string[],
-): Record<string, T> => Object.fromEntries(Object.entries(fields).filter(([name]) => !names.includes(name)));
+export const mapFields = <T, U>(
+  fields: Entries<T>,
+  change: (value: T, name: string) => U,
+): Record<string, U> =>
+  Object.fromEntries(Object.entries(fields ?? {}).map(([name, value]) => [name, change(value, name)]));
+
+export const filterFields = <T>(fields: Entries<T>, keep: (name: string) => boolean): Record<string, T> =>
+  Object.fromEntries(Object.entries(fields ?? {}).filter(([name]) => keep(name)));
+
+/** Returns the named fields that are present. */
+export const pick = <T>(fields: Entries<T>, names: readonly string[]): Record<string, T> =>
+  filterFields(fields, (name) => names.includes(name));
+
+export const omit = <T>(fields: Entries<T>, names: readonly string[]): Record<string, T> =>
+  filterFields(fields, (name) => !names.includes(name));
 
 /** Omits undefined fields. */
 export function definedFields<T extends object>(fields: T): { [K in keyof T]?: Exclude<T[K], undefined> };
@@ -84,11 +89,8 @@ export function definedFields(fields: object): object {
 /** Merges maps at every depth. Any other value of `patch` replaces that of `base`. */
 export const mergeFields = (base: Fields, patch: Fields): Fields => ({
   ...base,
-  ...Object.fromEntries(
-    Object.entries(patch).map(([key, value]) => [
-      key,
-      isFields(value) ? mergeFields(fieldsAt(base, key) ?? {}, value) : value,
-    ]),
+  ...mapFields(patch, (value, key) =>
+    isFields(value) ? mergeFields(fieldsAt(base, key) ?? {}, value) : value,
   ),
 });
 

@@ -1,14 +1,16 @@
 /** The console's request handler: checks access, routes the request, then serves or forwards it. */
+
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Clock } from '../domain/base/time.ts';
 import type { Transport } from '../system/kube/client/transport.ts';
 import type { GetLocal } from '../system/probes/network.ts';
 import type { Guard } from './guard.ts';
+import { kubeRouteOf } from './kube-routes.ts';
 import type { ReadPage } from './pages.ts';
 import { createPassThrough, type PassThrough, sendInspection } from './pass-through.ts';
 import { sendReport } from './report.ts';
 import { sendJson, sendPage, sendRefusal, setCommonHeaders } from './responses.ts';
-import { isApiRequest, routeOf } from './routes.ts';
+import { isApiRequest, splitUrl } from './routes.ts';
 
 /** The user and context that `/api/session` returns. */
 export interface SessionFacts {
@@ -54,6 +56,10 @@ export function withErrorResponse(
   };
 }
 
+const KUBE = '/api/kube';
+const REPORT = /^\/api\/reports\/([a-z0-9][-a-z0-9]*)\/([a-z0-9][-.a-z0-9]*)$/;
+const STATIC_FILE = /^\/([a-z0-9][-.a-z0-9]*)$/i;
+
 async function answer(
   parts: ConsoleParts,
   passThrough: PassThrough,
@@ -69,21 +75,28 @@ async function answer(
       ? sendJson(response, 403, { message })
       : sendRefusal(response, message);
   }
-  const route = routeOf(request);
-  if (route.kind === 'kube' && route.route.kind === 'allowed')
-    return passThrough(route.route, parts.connectionOf(request), request, response);
-  if (route.kind === 'inspect')
+  const { method = '', url = '', headers } = request;
+  const { path, query } = splitUrl(url);
+  if (path.startsWith(`${KUBE}/`)) {
+    const { accept, 'content-type': contentType } = headers;
+    const route = kubeRouteOf({ method, path: path.slice(KUBE.length), query, accept, contentType });
+    if (route.kind === 'allowed') return passThrough(route, parts.connectionOf(request), request, response);
+    if (route.kind === 'wrong') return sendJson(response, route.status, { message: route.message });
+  }
+  if (method === 'POST' && path === '/api/inspect')
     return sendInspection(request, { ...parts, transport: parts.connectionOf(request) }, response);
-  if (route.kind === 'report') return sendReport(route, parts.connectionOf(request), response);
-  if (route.kind === 'session') {
+  if (method !== 'GET') return sendJson(response, 404, { message: 'not found' });
+  const [, namespace, name] = REPORT.exec(path) ?? [];
+  if (namespace !== undefined && name !== undefined)
+    return sendReport({ namespace, name }, parts.connectionOf(request), response);
+  if (path === '/api/session') {
     const session = await parts.sessionOf(request);
     return session === undefined
       ? sendJson(response, 401, { message: 'your token is invalid or has expired' })
       : sendJson(response, 200, session);
   }
-  if (route.kind === 'kube' && route.route.kind === 'wrong')
-    return sendJson(response, route.route.status, { message: route.route.message });
-  const page = route.kind === 'page' ? await parts.readPage(route.name) : undefined;
+  const file = path === '/' ? 'index.html' : STATIC_FILE.exec(path)?.[1];
+  const page = file === undefined ? undefined : await parts.readPage(file);
   if (page === undefined) return sendJson(response, 404, { message: 'not found' });
   return sendPage(request, response, page);
 }

@@ -2,15 +2,17 @@
  * The replication engine, which creates, removes and restores a scenario's recovery points, and the types that it
  * shares with the other services. The native and Velero engines both implement it.
  */
+
 import type { KubeObject } from '../api/object.ts';
 import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
 import type { VolumesSpec } from '../api/v1alpha1/dr-scenario-volumes.ts';
-import type { Instant, Millis } from '../domain/base/time.ts';
+import type { Instant } from '../domain/base/time.ts';
 import type { SecondCopy } from '../domain/data/mover/repository-health.ts';
 import type { VolumeGuard } from '../domain/data/mover/set-aside.ts';
 import type { Guard } from '../domain/data/points/last-good-data.ts';
 import type { ScenarioBaselines } from '../domain/data/readiness-baseline/baseline.ts';
 import { type Permit } from '../domain/executions/deletion/may-delete.ts';
+import type { ArchiveRead } from '../domain/executions/report/network-figures.ts';
 import type { GraphResult } from '../domain/graph/types.ts';
 import type { PointManifest, ResticCopy } from '../domain/objects/point-format/point.ts';
 import type { Grant } from '../domain/records/access/grant.ts';
@@ -168,14 +170,6 @@ export interface PointAccess {
   readonly grants: ReadonlyMap<string, Grant | undefined>;
   /** The region that is restored into. */
   readonly target: string;
-}
-
-export interface ArchiveRead {
-  /** Location of the store. */
-  readonly from: string;
-  readonly bytes: number;
-  readonly took: Millis;
-  readonly at: Instant;
 }
 
 /** Describes the warm standby to maintain in the recovery region. */

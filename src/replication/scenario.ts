@@ -2,11 +2,9 @@
 
 import type { Adoption } from '../domain/graph/gitops/adoption.ts';
 import type { ScenarioRecord } from '../domain/objects/point-format/point.ts';
+import type { NamespacedName } from '../domain/records/scenario/replicator-subjects.ts';
 
-export interface ScenarioName {
-  readonly namespace: string;
-  readonly name: string;
-}
+export type ScenarioName = NamespacedName;
 
 export const isSameName = (a: ScenarioName, b: ScenarioName): boolean =>
   a.namespace === b.namespace && a.name === b.name;

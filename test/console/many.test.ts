@@ -89,7 +89,7 @@ it('fails over the chosen scenarios with one execution, dependencies first, by k
 });
 
 it('shows the plan and the coverage on all screens, and Escape starts nothing', async () => {
-  const { page, browserErrors } = await openPage(shown.browser, `${cluster.url}#/failovers`, {
+  const { page, browserErrors } = await openPage(shown.browser, `${cluster.url}#/region/eu-west`, {
     ...SIZES[0],
     theme: 'light',
   });

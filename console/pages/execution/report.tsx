@@ -19,6 +19,7 @@ import { Section } from '../../parts/section.tsx';
 import { type Mark, State } from '../../parts/state.tsx';
 import { CompactTable, Named } from '../../parts/table.tsx';
 import { formatTimestamps, span } from '../../parts/timestamp.ts';
+import { Notes } from '../region/plan-table.tsx';
 import { Lost, Outcome, RecoveryTime } from './outcome.tsx';
 
 export function Report({ execution }: { execution: ConsoleExecution }) {
@@ -70,15 +71,7 @@ const Warnings = ({ warnings }: { warnings: readonly string[] }) =>
   warnings.length === 0 ? null : (
     <div>
       <h3>Warnings</h3>
-      <ul class="warnings">
-        {warnings.map((text) => (
-          <li key={text}>
-            <State mark="warn">
-              <Message text={text} />
-            </State>
-          </li>
-        ))}
-      </ul>
+      <Notes notes={warnings.map((text) => ({ mark: 'warn', text }))} />
     </div>
   );
 

@@ -7,7 +7,7 @@ import {
   isLost,
   type RegionObject,
 } from '../../../src/domain/records/scenario/facts.ts';
-import { groupByCause } from '../../../src/domain/views/overview/causes.ts';
+import { groupByCause, linesOf } from '../../../src/domain/views/overview/causes.ts';
 import { describeReturn } from '../../../src/domain/views/overview/outage.ts';
 import { type AssessedScenario, assessAll } from '../../../src/domain/views/overview/overview.ts';
 import { isRecoverable } from '../../../src/domain/views/overview/region-failure-impact.ts';
@@ -19,7 +19,6 @@ import { Title } from '../../parts/section.tsx';
 import { Icon } from '../../parts/state.tsx';
 import { exact, span } from '../../parts/timestamp.ts';
 import { regionHref } from '../../route.ts';
-import { linesOf } from './grouped-lines.ts';
 import { Regions } from './regions.tsx';
 import { Scenarios } from './scenarios.tsx';
 

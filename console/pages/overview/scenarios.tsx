@@ -2,7 +2,7 @@
 
 import { useMemo, useState } from 'preact/hooks';
 import { directionOf, scenarioKeyOf } from '../../../src/domain/records/scenario/facts.ts';
-import { type Advice, type Cause, groupByCause } from '../../../src/domain/views/overview/causes.ts';
+import { type Advice, type Cause, groupByCause, linesOf } from '../../../src/domain/views/overview/causes.ts';
 import type { AssessedScenario, ScenarioLine } from '../../../src/domain/views/overview/overview.ts';
 import { useNow } from '../../live/use-live.ts';
 import type { World } from '../../live/world.ts';
@@ -15,7 +15,6 @@ import { Section } from '../../parts/section.tsx';
 import { State, URGENCY_MARKS } from '../../parts/state.tsx';
 import { Body, Cell, Row, RowName, Table } from '../../parts/table.tsx';
 import { executionHref, failoverHref, scenarioHref } from '../../route.ts';
-import { linesOf } from './grouped-lines.ts';
 
 const HEAD = ['Scenario', 'Data at risk (RPO)', 'Recovery time (RTO)', 'Last DR test', 'Next'];
 const INITIAL_ROWS = 8;

@@ -1,11 +1,12 @@
 /** A browser for the files of one PVC in a recovery point. */
+
 import { useEffect, useState } from 'preact/hooks';
+import { formatBytes } from '../../../src/domain/base/progress.ts';
 import { type FileEntry, parseFileList } from '../../../src/domain/data/mover/file-list.ts';
 import type { PvcEntry } from '../../../src/domain/data/points/point-contents.ts';
 import { pvcNameFromKey } from '../../../src/domain/data/volumes/unprotected.ts';
 import { useAction } from '../../live/use-live.ts';
 import { Button } from '../../parts/button.tsx';
-import { size } from '../../parts/names.ts';
 import { ErrorMessage } from '../../parts/notice.tsx';
 import { saveFile } from '../../parts/save-file.ts';
 import { CompactTable } from '../../parts/table.tsx';
@@ -68,7 +69,7 @@ export function Files({ entry, isDeleted, inspect, confirm }: Props) {
               <bdi>{`${nameOf(path)}${type === 'dir' ? '/' : ''}${target === undefined ? '' : ` → ${target}`}`}</bdi>
             </Button>
           ),
-          Size: (file) => (file.type === 'file' ? size(file.size) : '–'),
+          Size: (file) => (file.type === 'file' ? formatBytes(file.size) : '–'),
           Modified: ({ mtime }) => formatTimestamps(mtime),
           Actions: ({ path }) =>
             !isDeleted && (

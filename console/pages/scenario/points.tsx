@@ -1,7 +1,9 @@
 /** The recovery points of a scenario, newest first, with their age, verification state and PVC data. */
+
 import { useEffect, useState } from 'preact/hooks';
 import type { PointStatus } from '../../../src/api/v1alpha1/dr-scenario-points.ts';
 import { firstFew } from '../../../src/domain/base/first-few.ts';
+import { formatBytes } from '../../../src/domain/base/progress.ts';
 import { parseDuration } from '../../../src/domain/base/time.ts';
 import { newestFirst } from '../../../src/domain/data/points/point-order.ts';
 import { type ScenarioObject, specOf } from '../../../src/domain/records/scenario/facts.ts';
@@ -10,7 +12,7 @@ import { useStart } from '../../live/use-live.ts';
 import type { World } from '../../live/world.ts';
 import { Button } from '../../parts/button.tsx';
 import { Ago } from '../../parts/figures.tsx';
-import { count, size } from '../../parts/names.ts';
+import { count } from '../../parts/names.ts';
 import { ErrorMessage } from '../../parts/notice.tsx';
 import { CollapsibleSection } from '../../parts/section.tsx';
 import { State } from '../../parts/state.tsx';
@@ -54,7 +56,7 @@ export function Points({ scenario, world }: { scenario: ScenarioObject; world: W
           {history && (
             <p class="quiet">
               The oldest usable point was captured <Ago at={history.since} />. When last measured, the store
-              held about {size(history.bytes)}.
+              held about {formatBytes(history.bytes)}.
             </p>
           )}
           <PointLine
@@ -81,7 +83,7 @@ export function Points({ scenario, world }: { scenario: ScenarioObject; world: W
               ),
               State: (point) => <Verification {...point} />,
               Data: (point) => <PvcCount {...point} />,
-              Size: ({ bytes, objects }) => `${size(bytes)}, ${count(objects, 'object')}`,
+              Size: ({ bytes, objects }) => `${formatBytes(bytes)}, ${count(objects, 'object')}`,
               Kept: ({ name }) => <Kept reason={kept.get(name)} />,
               Actions: (point) => (
                 <Button variant="plain" onClick={() => setOpened(point)}>

@@ -8,9 +8,10 @@ import {
   type ScenarioObject,
   specOf,
 } from '../../../src/domain/records/scenario/facts.ts';
+import type { NamespacedName } from '../../../src/domain/records/scenario/replicator-subjects.ts';
 import { oriented } from '../../../src/domain/records/scenario/reverse-replication.ts';
 import { problemsOf } from '../../../src/domain/views/overview/assess.ts';
-import { groupByCause } from '../../../src/domain/views/overview/causes.ts';
+import { groupByCause, linesOf } from '../../../src/domain/views/overview/causes.ts';
 import { lineOf, type ScenarioLine, volumeLines } from '../../../src/domain/views/overview/overview.ts';
 import { expectedRefusal } from '../../../src/domain/views/overview/previews.ts';
 import { type ConsoleExecution, executionsOf } from '../../live/executions.ts';
@@ -19,10 +20,10 @@ import type { World } from '../../live/world.ts';
 import { Message, Notice } from '../../parts/notice.tsx';
 import { Missing, Title } from '../../parts/section.tsx';
 import { State, URGENCY_MARKS } from '../../parts/state.tsx';
+import type { Route } from '../../route.ts';
 import { changeHref, executionHref, failoverHref } from '../../route.ts';
 import { Failover } from '../failover/failover.tsx';
 import { Order } from '../graph/order.tsx';
-import { linesOf } from '../overview/grouped-lines.ts';
 import { ActivateButton } from './activate-button.tsx';
 import { Conditions } from './conditions.tsx';
 import { Pvcs, Replicators, RetainedVolumes } from './data.tsx';
@@ -35,14 +36,7 @@ import { Points } from './points.tsx';
 import { noticesOf, type ProblemNotice } from './problems.ts';
 import { MoveButton, TestButton } from './start-buttons.tsx';
 
-interface Props {
-  readonly namespace: string;
-  readonly name: string;
-  /** Whether the failover dialog is open. */
-  readonly isDialogOpen: boolean;
-}
-
-export function Scenario({ namespace, name, isDialogOpen }: Props) {
+export function Scenario({ namespace, name, page }: Extract<Route, NamespacedName>) {
   const world = useWorld();
   const { now } = world;
   const scenario = world.scenarios.find((other) => other.namespace === namespace && other.name === name);
@@ -64,7 +58,7 @@ export function Scenario({ namespace, name, isDialogOpen }: Props) {
         </div>
         <p>{describeSetup(scenario, line)}</p>
       </header>
-      {isDialogOpen && <Failover facts={facts} />}
+      {page === 'failover' && <Failover facts={facts} />}
       {noticesOf(scenario, line, problems).map((problem, index) => (
         <Problem key={index} {...problem} namespace={namespace} />
       ))}

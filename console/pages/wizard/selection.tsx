@@ -1,13 +1,15 @@
 /** Step 2 of the wizard: the namespaces and workloads to protect, and the dependencies that are included with them. */
+
 import { useState } from 'preact/hooks';
 import type { ScenarioObject } from '../../../src/domain/records/scenario/facts.ts';
-import { Checkbox, Problem, Search } from '../../parts/field.tsx';
+import { Problem, Search } from '../../parts/field.tsx';
 import { count, shortName } from '../../parts/names.ts';
 import { Section } from '../../parts/section.tsx';
 import type { StepProps } from './objectives.tsx';
-import { leftOut, missing, type Support, servicesIn, supportIn, withObjects } from './services.ts';
-import { ExclusionNote, Services } from './services-of.tsx';
-import type { PreviewResult, SourcePreview } from './use-draft-preview.ts';
+import { leftOut, type Support, servicesIn, supportIn } from './services.ts';
+import type { Exclusions } from './services-of.tsx';
+import { Services, UnitChoice } from './services-of.tsx';
+import type { SourcePreview } from './use-draft-preview.ts';
 
 interface Props extends StepProps {
   readonly sourcePreview: SourcePreview;
@@ -25,6 +27,10 @@ export function Selection({ form, onForm, problems, sourcePreview, scenarios }: 
   const services = found === undefined ? new Map<string, never>() : servicesIn(found.record);
   const choose = (name: string, isOn: boolean): void =>
     onForm({ namespaces: isOn ? [...form.namespaces, name] : form.namespaces.filter((one) => one !== name) });
+  const exclusions = {
+    exclude: form.exclude,
+    onExclude: (exclude: readonly string[]) => onForm({ exclude }),
+  };
   const field = (
     <Search label="Search namespaces" hint="Name of a namespace" value={search} onValue={setSearch} />
   );
@@ -56,21 +62,12 @@ export function Selection({ form, onForm, problems, sourcePreview, scenarios }: 
               <Protectors name={name} source={form.source} scenarios={scenarios} />
             </legend>
             {chosen.has(name) && found !== undefined && (
-              <Services
-                services={services.get(name) ?? []}
-                record={found.record}
-                exclude={form.exclude}
-                onExclude={(exclude) => onForm({ exclude })}
-              />
+              <Services services={services.get(name) ?? []} record={found.record} {...exclusions} />
             )}
           </fieldset>
         ))}
       </Section>
-      <Supporting
-        found={chosen.size === 0 ? undefined : found}
-        exclude={form.exclude}
-        onExclude={(exclude) => onForm({ exclude })}
-      />
+      <Supporting found={chosen.size === 0 ? undefined : found} {...exclusions} />
     </div>
   );
 }
@@ -94,14 +91,8 @@ function Protectors({ name, source, scenarios }: ProtectorsProps) {
 /** The scenario's graph shows all of them. */
 const MAX_LISTED = 200;
 
-interface SupportingProps {
-  readonly found: PreviewResult | undefined;
-  readonly exclude: readonly string[];
-  readonly onExclude: (exclude: readonly string[]) => void;
-}
-
 /** The dependencies that are included with the selection, each with the first reason. */
-function Supporting({ found, exclude, onExclude }: SupportingProps) {
+function Supporting({ found, ...exclusions }: Omit<Exclusions, 'record'> & Pick<SourcePreview, 'found'>) {
   if (found === undefined)
     return (
       <Section id="support" title="Included dependencies">
@@ -109,9 +100,8 @@ function Supporting({ found, exclude, onExclude }: SupportingProps) {
       </Section>
     );
   const { record } = found;
-  const isOut = leftOut(exclude);
+  const isOut = leftOut(exclusions.exclude);
   const all = supportIn(record, isOut);
-  const objects = new Map(record.units.map((unit) => [unit.id, unit.objects]));
   return (
     <Section
       id="support"
@@ -121,16 +111,9 @@ function Supporting({ found, exclude, onExclude }: SupportingProps) {
       <ul class="found">
         {all.slice(0, MAX_LISTED).map(({ id, ...support }) => (
           <li key={id}>
-            <Checkbox
-              class="choice-row"
-              checked={!isOut(id)}
-              onChange={(isOn) => onExclude(withObjects(exclude, objects.get(id) ?? [], !isOn))}
-            >
-              <span>
-                <bdi>{shortName(id)}</bdi>{' '}
-                {isOut(id) ? <ExclusionNote by={missing(record, id, isOut)} /> : <Reason {...support} />}
-              </span>
-            </Checkbox>
+            <UnitChoice id={id} record={record} {...exclusions}>
+              <bdi>{shortName(id)}</bdi> {!isOut(id) && <Reason {...support} />}
+            </UnitChoice>
           </li>
         ))}
       </ul>

@@ -1,5 +1,6 @@
 /** The workloads, custom resources and volumes of one namespace. Each is selected unless it is excluded. */
 
+import type { ComponentChildren } from 'preact';
 import { firstFew } from '../../../src/domain/base/first-few.ts';
 import type { GraphRecord } from '../../../src/domain/graph/render/record.ts';
 import { Checkbox } from '../../parts/field.tsx';
@@ -7,15 +8,13 @@ import { partsOf, shortName } from '../../parts/names.ts';
 import { Icon } from '../../parts/state.tsx';
 import { GROUPS, leftOut, missing, type Service, withObjects } from './services.ts';
 
-interface ServicesProps {
-  readonly services: readonly Service[];
+export interface Exclusions {
   readonly record: GraphRecord;
   readonly exclude: readonly string[];
   readonly onExclude: (exclude: readonly string[]) => void;
 }
 
-export function Services({ services, record, exclude, onExclude }: ServicesProps) {
-  const isOut = leftOut(exclude);
+export function Services({ services, ...exclusions }: Exclusions & { services: readonly Service[] }) {
   if (services.length === 0)
     return <p class="quiet">This namespace has no workloads. Its other objects are replicated.</p>;
   return (
@@ -26,18 +25,10 @@ export function Services({ services, record, exclude, onExclude }: ServicesProps
         return (
           <div key={group} role="group" aria-label={group}>
             <h3>{group}</h3>
-            {members.map(({ id, objects }) => (
-              <Checkbox
-                key={id}
-                class="choice-row"
-                checked={!isOut(id)}
-                onChange={(isOn) => onExclude(withObjects(exclude, objects, !isOn))}
-              >
-                <span>
-                  <bdi>{partsOf(id).name}</bdi> <span class="quiet">{partsOf(id).kind}</span>
-                  {isOut(id) && <ExclusionNote by={missing(record, id, isOut)} />}
-                </span>
-              </Checkbox>
+            {members.map(({ id }) => (
+              <UnitChoice key={id} id={id} {...exclusions}>
+                <bdi>{partsOf(id).name}</bdi> <span class="quiet">{partsOf(id).kind}</span>
+              </UnitChoice>
             ))}
           </div>
         );
@@ -46,8 +37,25 @@ export function Services({ services, record, exclude, onExclude }: ServicesProps
   );
 }
 
+type ChoiceProps = Exclusions & { readonly id: string; readonly children: ComponentChildren };
+
+/** Includes or excludes all objects of a unit. */
+export function UnitChoice({ id, record, exclude, onExclude, children }: ChoiceProps) {
+  const isOut = leftOut(exclude);
+  const choose = (isOn: boolean): void =>
+    onExclude(withObjects(exclude, record.units.find((unit) => unit.id === id)?.objects ?? [], !isOn));
+  return (
+    <Checkbox class="choice-row" checked={!isOut(id)} onChange={choose}>
+      <span>
+        {children}
+        {isOut(id) && <ExclusionNote by={missing(record, id, isOut)} />}
+      </span>
+    </Checkbox>
+  );
+}
+
 /** Names the objects that depend on an excluded one. */
-export const ExclusionNote = ({ by }: { by: readonly string[] }) => (
+const ExclusionNote = ({ by }: { by: readonly string[] }) => (
   <span class="reason">
     {by.length === 0 ? (
       'excluded'

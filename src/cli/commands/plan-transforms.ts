@@ -137,12 +137,13 @@ function effectLines(
   style: Style,
 ): readonly string[] {
   const objects = new Set([...changes, ...replaced].map(({ object }) => object));
-  const moves = new Map<string, number>();
-  for (const { field, from, to } of changes)
-    if (field === NAMESPACE_FIELD) moves.set(`${from} → ${to}`, (moves.get(`${from} → ${to}`) ?? 0) + 1);
+  const moves = Map.groupBy(
+    changes.filter(({ field }) => field === NAMESPACE_FIELD),
+    ({ from, to }) => `${from} → ${to}`,
+  );
   const lines = [
     ...[...moves].map(
-      ([move, number]) => `${counted(number, 'object')} ${number === 1 ? 'moves' : 'move'}: ${move}`,
+      ([move, { length }]) => `${counted(length, 'object')} ${length === 1 ? 'moves' : 'move'}: ${move}`,
     ),
     ...changes
       .filter(({ field }) => field !== NAMESPACE_FIELD)

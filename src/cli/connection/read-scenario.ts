@@ -1,4 +1,5 @@
 /** Reads a scenario and its published graph from the objective cluster. */
+
 import { textAt } from '../../api/fields.ts';
 import {
   type DRScenarioSpec,
@@ -10,15 +11,13 @@ import { type Parsed, parseResource } from '../../api/v1alpha1/parse.ts';
 import { resourceOf } from '../../controllers/resources.ts';
 import { findCondition } from '../../domain/base/conditions.ts';
 import { type GraphRecord, unpack } from '../../domain/graph/render/record.ts';
+import type { NamespacedName } from '../../domain/records/scenario/replicator-subjects.ts';
 import { reversalOf } from '../../domain/records/scenario/reverse-replication.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { CONFIG_MAPS } from '../../system/kube/resource-types.ts';
 
 export type Scenario = Parsed<DRScenarioSpec, DRScenarioStatus>;
-export interface ScenarioKey {
-  readonly namespace: string;
-  readonly name: string;
-}
+export type ScenarioKey = NamespacedName;
 
 export const SCENARIOS = resourceOf(drScenarioKind);
 

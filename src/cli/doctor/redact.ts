@@ -2,7 +2,7 @@
  * Removes secrets from a support bundle. Fields in which users can put one lose their values. Those values are then
  * also removed wherever a message or log repeats them, along with anything that looks like a credential. Pure.
  */
-import { type Fields, isFields, parseJson } from '../../api/fields.ts';
+import { type Fields, isFields, mapFields, parseJson } from '../../api/fields.ts';
 import { withoutCredentials } from './finding.ts';
 
 const REDACTED = '[redacted]';
@@ -98,6 +98,3 @@ function mapTexts(value: unknown, change: (text: string) => string, except?: Reg
   if (!isFields(value)) return value;
   return mapFields(value, (inner, field) => (except?.test(field) ? inner : mapTexts(inner, change, except)));
 }
-
-const mapFields = (fields: Fields, change: (value: unknown, field: string) => unknown): Fields =>
-  Object.fromEntries(Object.entries(fields).map(([field, value]) => [field, change(value, field)]));

@@ -3,7 +3,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Command } from 'commander';
 import { dump } from 'js-yaml';
-import { type Fields, fieldsAt, isFields, mergeFields } from '../../api/fields.ts';
+import { type Fields, fieldsAt, isFields, mapFields, mergeFields } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { objectName } from '../../api/v1alpha1/common.ts';
 import { regionHealthSpec } from '../../api/v1alpha1/region-health.ts';
@@ -147,12 +147,10 @@ function removals(existing: KubeObject, wanted: Fields): Fields {
 
 /** A merge patch that removes the fields which only `before` has. */
 const absentFrom = (after: Fields, before: Fields): Fields =>
-  Object.fromEntries(
-    Object.entries(before).map(([key, value]) => {
-      const kept = after[key] ?? null;
-      return [key, isFields(kept) && isFields(value) ? absentFrom(kept, value) : kept];
-    }),
-  );
+  mapFields(before, (value, key) => {
+    const kept = after[key] ?? null;
+    return isFields(kept) && isFields(value) ? absentFrom(kept, value) : kept;
+  });
 
 /** The object's content after a merge patch, with the defaults that the API server adds to a RegionHealth. */
 function comparable(object: KubeObject, patch: Fields): unknown {

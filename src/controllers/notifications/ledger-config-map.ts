@@ -3,9 +3,10 @@
  * operator's namespace, so that a restart neither loses nor repeats notifications. It is written only when a
  * notification is queued or delivered.
  */
+
 import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
-import { parseJson, textAt } from '../../api/fields.ts';
+import { mapFields, parseJson, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { notifyEvent } from '../../api/v1alpha1/dr-scenario-notify.ts';
 import type { RecordedIds } from '../../domain/views/notify/deduplicate.ts';
@@ -72,9 +73,7 @@ export function createLedger({ objective, namespace }: LedgerDeps): Ledger {
     records = before;
     const after = update(before);
     if (isDeepStrictEqual(before, after)) return before;
-    const data = Object.fromEntries(
-      Object.entries(after).map(([key, value]) => [key, JSON.stringify(value)]),
-    );
+    const data = mapFields({ ...after }, (value) => JSON.stringify(value));
     await applyConfigMap(objective, { metadata: { name: LEDGER_NAME, namespace }, data }, signal);
     records = after;
     return after;

@@ -81,19 +81,14 @@ export function times(amounts: Amounts, count: number): Amounts {
   return new Map([...amounts].map(([resource, value]) => [resource, value * count]));
 }
 
-const BINARY: readonly (readonly [string, number])[] = [
-  ['Ti', 2 ** 40],
-  ['Gi', 2 ** 30],
-  ['Mi', 2 ** 20],
-  ['Ki', 2 ** 10],
-];
-
 /** Formats an amount to two decimals: `1500m` for CPU, `1.5Gi` for memory, `3` for anything else. */
 export function formatAmount(resource: string, value: number): string {
   if (isCpu(resource)) return value % 1000 === 0 ? `${value / 1000}` : `${value}m`;
   const isBytes =
     resource.includes('memory') || resource.includes('storage') || resource.includes('hugepages');
-  const [unit, size] = BINARY.find((candidate) => isBytes && value >= candidate[1]) ?? ['', 1];
+  const [unit, size] = [...SUFFIXES].findLast(
+    ([name, factor]) => isBytes && /^[KMGT]i$/.test(name) && value >= factor,
+  ) ?? ['', 1];
   return `${Math.round((value / size) * 100) / 100}${unit}`;
 }
 

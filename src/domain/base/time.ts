@@ -43,7 +43,7 @@ export const laterBy = (moment: Instant, duration: Millis): Instant =>
 
 export const toRfc3339 = (moment: Instant): string => new Date(moment).toISOString();
 
-/** @returns undefined when `text` is not an RFC 3339 time. */
+/** Also reads the `Date` header of HTTP. @returns undefined when `text` is no time. */
 export function fromRfc3339(text = ''): Instant | undefined {
   const value = Date.parse(text);
   return Number.isNaN(value) ? undefined : instant(value);

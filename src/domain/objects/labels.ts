@@ -2,7 +2,7 @@
  * Matches labels against selectors, and indexes labels so that a selector need not be tested against every object.
  * A namespace may hold thousands of both.
  */
-import { arrayAt, at, fieldsAt, textAt, textsAt } from '../../api/fields.ts';
+import { arrayAt, at, fieldsAt, filterFields, textAt, textsAt } from '../../api/fields.ts';
 
 export type Labels = Readonly<Record<string, string>>;
 
@@ -95,6 +95,4 @@ export class LabelIndex {
 export const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
 
 export const commonLabels = (all: readonly Labels[]): Labels =>
-  Object.fromEntries(
-    Object.entries(all[0] ?? {}).filter(([key, value]) => all.every((one) => one[key] === value)),
-  );
+  filterFields(all[0], (key) => all.every((one) => one[key] === all[0]?.[key]));

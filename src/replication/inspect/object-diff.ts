@@ -1,7 +1,8 @@
 /** Shows how an object has changed, as a unified diff of its YAML. The values of a Secret never appear. Pure. */
+
 import { structuredPatch } from 'diff';
 import { dump } from 'js-yaml';
-import { at, type Fields, fieldsAt, parseJson, pick } from '../../api/fields.ts';
+import { at, type Fields, fieldsAt, mapFields, parseJson, pick } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { normalize } from '../objects/normalize.ts';
 
@@ -32,11 +33,8 @@ const comparable = (object: KubeObject): Fields =>
 
 function yamlOf(object: Fields, other: Fields, side: string): string {
   const hidden = (...path: string[]): Fields =>
-    Object.fromEntries(
-      Object.entries(fieldsAt(object, ...path) ?? {}).map(([name, value]) => [
-        name,
-        value === at(other, ...path, name) ? '(hidden)' : `(hidden, ${side})`,
-      ]),
+    mapFields(fieldsAt(object, ...path), (value, name) =>
+      value === at(other, ...path, name) ? '(hidden)' : `(hidden, ${side})`,
     );
   // Some deployers copy the values into an annotation.
   const shown =

@@ -2,6 +2,7 @@
  * Lists and reads files of a mover's snapshot with restic, beside the operator. That needs no region, and no user gets
  * the credentials of the store. restic reads only the index, the folders on the path, and the file.
  */
+
 import { posix } from 'node:path';
 import { z } from 'zod';
 import { parseJson } from '../../api/fields.ts';
@@ -10,6 +11,7 @@ import { isWithin } from '../../domain/base/paths.ts';
 import { type FileEntry, fileEntry } from '../../domain/data/mover/file-list.ts';
 import type { Connection } from '../../domain/data/mover/task.ts';
 import type { ResticCopy } from '../../domain/objects/point-format/point.ts';
+import { orError } from '../../system/runtime/deadline.ts';
 import { InspectError, NoSuchPathError } from './error.ts';
 import { listedName, nameMatcher, unquotedName } from './file-names.ts';
 import { folderMark, joinArchives, mayBeArchive, type Peeked, peek } from './folder-archive.ts';
@@ -169,12 +171,8 @@ async function readExact(
   read: Read,
 ): Promise<Peeked | undefined> {
   if (path.includes('\\x') || path.includes('\0')) return undefined;
-  try {
-    return await peek(read(command, Buffer.from(path)));
-  } catch (error) {
-    if (error instanceof NoSuchPathError) return undefined;
-    throw error;
-  }
+  const peeked = await orError(peek(read(command, Buffer.from(path))), NoSuchPathError);
+  return peeked instanceof NoSuchPathError ? undefined : peeked;
 }
 
 /** A folder is read as a tar archive. @throws InspectError */

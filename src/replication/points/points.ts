@@ -1,4 +1,5 @@
 /** Opens recovery points with every digest checked, and removes points that were never published. */
+
 import { createHash } from 'node:crypto';
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import {
@@ -13,12 +14,13 @@ import {
 } from '../../domain/base/time.ts';
 import { mayDelete } from '../../domain/executions/deletion/may-delete.ts';
 import { markSpared } from '../../domain/executions/fencing/spared-objects.ts';
+import type { ArchiveRead } from '../../domain/executions/report/network-figures.ts';
 import type { PointManifest, PointVolume } from '../../domain/objects/point-format/point.ts';
 import { sizeOf } from '../../system/memory/object-size.ts';
 import type { Memory } from '../../system/memory/size-limits.ts';
 import { DecryptionError, decryptChunks } from '../../system/store/age.ts';
 import { type Store, StoreError } from '../../system/store/store.ts';
-import { type ArchiveRead, type OpenPoint, PointDamagedError, type PublishedPoint } from '../engine.ts';
+import { type OpenPoint, PointDamagedError, type PublishedPoint } from '../engine.ts';
 import { objectDigest } from '../objects/digest.ts';
 import type { ScenarioIdentity } from '../scenario.ts';
 import { eachObject } from './archive.ts';

@@ -3,9 +3,11 @@
  * `conflicts: Recreate`, deleted and recreated. It is deleted only if the target would accept the replacement, and
  * never if data would be lost or it has returned before. Nothing here waits: the caller retries until it is gone.
  */
+
 import { isDeepStrictEqual } from 'node:util';
 import { at } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
+import { VOLUME_KINDS } from '../../domain/graph/selection/omitted-objects.ts';
 import { kindOf } from '../../domain/objects/kinds.ts';
 import type { Cluster, Propagation } from '../../system/kube/cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
@@ -30,12 +32,8 @@ export interface Unchangeable extends ObjectRestore {
 const NEVER_RECREATED: ReadonlySet<string> = new Set([
   'CustomResourceDefinition.apiextensions.k8s.io',
   'Namespace',
-  'PersistentVolume',
   'PersistentVolumeClaim',
-  'VolumeGroupSnapshot.groupsnapshot.storage.k8s.io',
-  'VolumeGroupSnapshotContent.groupsnapshot.storage.k8s.io',
-  'VolumeSnapshot.snapshot.storage.k8s.io',
-  'VolumeSnapshotContent.snapshot.storage.k8s.io',
+  ...VOLUME_KINDS,
 ]);
 
 const EXCLUDE_REMEDY = 'exclude it with resources.exclude, or with --leave-out in a failover';

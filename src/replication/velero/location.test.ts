@@ -31,7 +31,6 @@ test("accepts a location with the store's bucket and prefix, ignoring surroundin
 test('reports a missing location with the settings to create it', () => {
   const problem = problemOf(undefined);
 
-  expect(problem?.code).toBe('LocationMissing');
   expect(problem?.message).toContain('velero/default in eu-west');
   expect(problem?.message).toContain('bucket points with prefix dr/velero');
 });
@@ -42,7 +41,6 @@ test.each([
 ])('reports a location on %o with the actual and the required bucket', (objectStorage, there) => {
   const problem = problemOf(location(objectStorage));
 
-  expect(problem?.code).toBe('LocationMismatch');
   expect(problem?.message).toContain(there);
   expect(problem?.message).toContain('bucket points with prefix dr/velero');
 });
@@ -51,7 +49,7 @@ test('accepts a read-only location for restores but not for backups', () => {
   const readOnly = location({ bucket: 'points', prefix: 'dr/velero' }, { accessMode: 'ReadOnly' });
 
   expect(problemOf(readOnly, 'read')).toBeUndefined();
-  expect(problemOf(readOnly)?.code).toBe('LocationUnusable');
+  expect(problemOf(readOnly)?.message).toContain('is ReadOnly');
 });
 
 test("reports an unavailable location with Velero's message", () => {

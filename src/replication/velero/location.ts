@@ -9,7 +9,7 @@ import { GROUP, type VeleroSettings } from './settings.ts';
 
 export type VeleroKind = 'Backup' | 'Restore' | 'DeleteBackupRequest' | 'BackupStorageLocation';
 
-/** @throws VeleroProblem 'NotInstalled', KubeError */
+/** @throws VeleroProblem, KubeError */
 export async function veleroType(
   cluster: Cluster,
   kind: VeleroKind,
@@ -18,7 +18,6 @@ export async function veleroType(
   const type = await cluster.typeFor({ group: GROUP, kind }, signal);
   if (type !== undefined) return type;
   throw new VeleroProblem(
-    'NotInstalled',
     `${cluster.name} does not serve ${kind} of ${GROUP}: install Velero there, or set replication.engine to native`,
   );
 }
@@ -50,25 +49,21 @@ export function locationProblem(
   const subject = `BackupStorageLocation ${namespace}/${storageLocation} in ${cluster}`;
   if (location === undefined)
     return new VeleroProblem(
-      'LocationMissing',
       `there is no ${subject}: create it on bucket ${bucket} with prefix ${prefix}, or correct replication.velero`,
     );
   const actual = describeBucket(textAt(location, 'spec', 'objectStorage', 'bucket'), prefixOf(location));
   const wanted = describeBucket(bucket, prefix);
   if (actual !== wanted)
     return new VeleroProblem(
-      'LocationMismatch',
       `${subject} uses ${actual}, but replication.store.s3 requires ${wanted}: change one of them to match`,
     );
   if (use === 'write' && textAt(location, 'spec', 'accessMode') === 'ReadOnly')
     return new VeleroProblem(
-      'LocationUnusable',
       `${subject} is ReadOnly, so backups cannot be created: set its accessMode to ReadWrite`,
     );
   if (textAt(location, 'status', 'phase') !== 'Unavailable') return undefined;
   const message = textAt(location, 'status', 'message') ?? 'Velero gives no reason';
   return new VeleroProblem(
-    'LocationUnusable',
     `${subject} is Unavailable: ${message}; check that Velero can access the bucket with its credentials`,
   );
 }
@@ -82,15 +77,7 @@ function describeBucket(bucket: string | undefined, prefix: string): string {
   return prefix === '' ? `bucket ${name} without prefix` : `bucket ${name} with prefix ${prefix}`;
 }
 
-export type VeleroProblemCode =
-  | 'NotInstalled' // the cluster does not serve Velero's kinds
-  | 'LocationMissing' // no BackupStorageLocation of that name
-  | 'LocationMismatch' // its bucket or prefix differs from the scenario's store
-  | 'LocationUnusable' // it is Unavailable, or ReadOnly when a write is needed
-  | 'ClassMissing' // the configured VolumeSnapshotClass does not exist in the source
-  | 'Silent' // the request was not picked up: the Velero server or data mover is not running
-  | 'Stalled' // the request was picked up but makes no progress
-  | 'Failed'; // Velero gave up on it
+// Velero gave up on it
 
 /**
  * The expected failures of Velero operations, with messages for administrators. They are thrown inside this folder
@@ -98,10 +85,4 @@ export type VeleroProblemCode =
  */
 export class VeleroProblem extends Error {
   override readonly name = 'VeleroProblem';
-  readonly code: VeleroProblemCode;
-
-  constructor(code: VeleroProblemCode, message: string) {
-    super(message);
-    this.code = code;
-  }
 }

@@ -56,7 +56,7 @@ test('reports that the server is not running if the backup is not picked up with
   await clock.advance(seconds(70));
 
   expect(await end).toMatchObject({
-    code: 'Silent',
+    name: 'VeleroProblem',
     message: expect.stringContaining('check that it is running'),
   });
 });
@@ -80,7 +80,10 @@ test('reports a stalled backup with its progress', async () => {
   }));
   await clock.advance(minutes(16));
 
-  expect(await end).toMatchObject({ code: 'Stalled', message: expect.stringContaining('3 of 9 objects') });
+  expect(await end).toMatchObject({
+    name: 'VeleroProblem',
+    message: expect.stringContaining('3 of 9 objects'),
+  });
 });
 
 const anUpload = (backup: string, datamover: string | undefined, phase: string | undefined): KubeObject => ({
@@ -106,7 +109,7 @@ test('reports a transfer that is not picked up within minutes, with its PVC and 
   await clock.advance(minutes(6));
 
   expect(await end).toMatchObject({
-    code: 'Silent',
+    name: 'VeleroProblem',
     message:
       'Backup velero/b in eu-west is waiting: PersistentVolumeClaim/shop/data has not been picked up by the data mover ours: check that it is running',
   });
@@ -126,7 +129,7 @@ test.each([
 test('reports a deleted backup as failed', async () => {
   const { end } = following(() => undefined);
 
-  expect(await end).toMatchObject({ code: 'Failed', message: expect.stringContaining('was deleted') });
+  expect(await end).toMatchObject({ name: 'VeleroProblem', message: expect.stringContaining('was deleted') });
 });
 
 test('returns the current stage when the maximum wait has passed', async () => {

@@ -47,7 +47,7 @@ const MOVER_PICKUP_TIMEOUT = minutes(5);
 
 /**
  * @returns the final stage, the stage after `maxWait`, or the first stage that satisfies `stopAt`
- * @throws VeleroProblem 'Silent', 'Stalled', or 'Failed' when it is gone; KubeError
+ * @throws VeleroProblem if it is not picked up, makes no progress or is gone; KubeError
  */
 export async function untilEnded(
   followed: Followed,
@@ -63,7 +63,7 @@ export async function untilEnded(
     const { cluster, type, namespace, name } = followed;
     const object = await cluster.get(type, { namespace, name }, signal);
     if (object === undefined)
-      throw new VeleroProblem('Failed', `${type.kind} ${namespace}/${name} was deleted from ${cluster.name}`);
+      throw new VeleroProblem(`${type.kind} ${namespace}/${name} was deleted from ${cluster.name}`);
     const stage = stageOf(object);
     if (isEnd(stage) || stopAt(stage)) return { stage, object };
     const now = clock.tick();
@@ -87,27 +87,22 @@ export async function untilEnded(
 const pollInterval = (elapsed: Millis): Millis =>
   millis(Math.min(MIN_POLL_INTERVAL + elapsed / 2, MAX_POLL_INTERVAL));
 
-/** Fails early, because Velero waits hours for a missing data mover. @throws VeleroProblem 'Silent', KubeError */
+/** Fails early, because Velero waits hours for a missing data mover. @throws VeleroProblem, KubeError */
 async function failIfMoverIdle(followed: Followed, stage: Stage, signal: AbortSignal): Promise<void> {
   if (stage.kind !== 'running' || stage.part !== 'volumes') return;
   const idle = await describeTransfers(followed, 'idle', signal);
   const { cluster, type, namespace, name } = followed;
   if (idle !== undefined)
-    throw new VeleroProblem(
-      'Silent',
-      `${type.kind} ${namespace}/${name} in ${cluster.name} is waiting: ${idle}`,
-    );
+    throw new VeleroProblem(`${type.kind} ${namespace}/${name} in ${cluster.name} is waiting: ${idle}`);
 }
 
 function timeoutProblem({ cluster, type, namespace, name }: Followed, stage: Stage): VeleroProblem {
   const subject = `${type.kind} ${namespace}/${name}`;
   if (stage.kind === 'untaken')
     return new VeleroProblem(
-      'Silent',
       `no Velero server in ${cluster.name} has picked up ${subject}: check that it is running (kubectl -n ${namespace} get deployment,pods) and is not busy with another operation`,
     );
   return new VeleroProblem(
-    'Stalled',
     `${subject} in ${cluster.name} is stuck (${describeStage(stage)}): run velero ${type.kind.toLowerCase()} describe ${name} --details`,
   );
 }

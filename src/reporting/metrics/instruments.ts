@@ -55,11 +55,7 @@ export interface ConditionState {
  * Exposes the status conditions of one kind as a gauge, for alerts.
  * @param label the label that holds the object's name
  */
-export function conditionMetrics(
-  registry: Registry,
-  metric: string,
-  label: 'scenario' | 'region' | 'policy',
-) {
+export function conditionMetrics(registry: Registry, metric: string, label: 'region' | 'policy') {
   const known = new Map<string, readonly ConditionState[]>();
   const help = `1 for the current status of each ${label} condition.`;
   collectedGauges(registry, label, known)(metric, help, ['condition', 'status'], (conditions, set) => {

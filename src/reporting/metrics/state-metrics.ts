@@ -2,7 +2,7 @@
 import type { Registry } from 'prom-client';
 import { type DRScenarioStatus, drScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import { type Clock, elapsed, type Instant, type Millis, toSeconds } from '../../domain/base/time.ts';
-import { type ConditionState, collectedGauges, conditionMetrics } from './instruments.ts';
+import { type ConditionState, collectedGauges } from './instruments.ts';
 
 const PHASES = drScenarioStatus.shape.phase.unwrap().options.filter((phase) => phase !== 'Moving');
 /** Users' copies of the alert rules stay silent during any move by matching `FailingOver`. */
@@ -59,16 +59,13 @@ export function stateMetrics(registry: Registry, clock: Pick<Clock, 'now'>) {
       const { reason } = state.conditions.find(({ type }) => type === condition) ?? {};
       if (reason !== undefined) set({ reason }, 1);
     });
-  const conditions = conditionMetrics(registry, 'antipode_scenario_condition', 'scenario');
+  const help = '1 for the current status of each scenario condition.';
+  gauge('antipode_scenario_condition', help, ['condition', 'status'], ({ conditions }, set) => {
+    for (const { type, status } of conditions) set({ condition: type, status }, 1);
+  });
   return {
-    scenarioState(scenario: string, state: ScenarioState) {
-      known.set(scenario, state);
-      conditions.record(scenario, state.conditions);
-    },
-    forgetState(scenario: string) {
-      known.delete(scenario);
-      conditions.forget(scenario);
-    },
+    scenarioState: (scenario: string, state: ScenarioState) => void known.set(scenario, state),
+    forgetState: (scenario: string) => void known.delete(scenario),
   };
 }
 

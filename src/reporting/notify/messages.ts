@@ -19,12 +19,8 @@ export function webhookMessage(
 ): Message | undefined {
   const body = JSON.stringify(cloudEventOf(news));
   const headers = webhookHeaders(secret, news.id, body, now);
-  if (headers === undefined) return undefined;
-  return {
-    url,
-    body,
-    headers: { 'content-type': 'application/cloudevents+json; charset=utf-8', ...headers },
-  };
+  const type = 'application/cloudevents+json; charset=utf-8';
+  return headers && { url, body, headers: { 'content-type': type, ...headers } };
 }
 
 export const jsonMessage = (url: string, body: object): Message => ({
@@ -32,8 +28,6 @@ export const jsonMessage = (url: string, body: object): Message => ({
   body: JSON.stringify(body),
   headers: { 'content-type': 'application/json' },
 });
-
-const alertsMessage = (url: string, alerts: readonly Alert[]): Message => jsonMessage(alertsUrl(url), alerts);
 
 /** Keeps any path prefix that Alertmanager is served under. */
 function alertsUrl(url: string): string {
@@ -53,7 +47,7 @@ export async function postToReplicas(
   signal: AbortSignal,
 ): Promise<readonly Posted[]> {
   if (!URL.canParse(url)) return [{ kind: 'away', message: 'its URL is invalid' }];
-  const message = alertsMessage(url, alerts);
+  const message = jsonMessage(alertsUrl(url), alerts);
   const addresses = await addressesOf(new URL(url).hostname, signal);
   if (addresses.length < 2) return [await post(message, signal)];
   return Promise.all(

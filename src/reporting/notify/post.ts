@@ -2,7 +2,7 @@
 
 import { type Clock, seconds } from '../../domain/base/time.ts';
 import { explainFailure } from '../../system/probes/failure.ts';
-import type { Network } from '../../system/probes/network.ts';
+import type { Network, SingleRequest } from '../../system/probes/network.ts';
 import { DeadlineExceededError, withinDeadline } from '../../system/runtime/deadline.ts';
 import { readLimited } from '../../system/runtime/read-limited.ts';
 
@@ -10,14 +10,9 @@ const TIMEOUT = seconds(10);
 /** How much of a response body is logged. */
 const MAX_EXCERPT_LENGTH = 200;
 
-export interface Message {
+export interface Message extends Omit<SingleRequest, 'url' | 'method'> {
   readonly url: string;
-  readonly headers: Readonly<Record<string, string>>;
   readonly body: string;
-  /** PEM certificates to trust instead of the system's. */
-  readonly ca?: string | undefined;
-  /** The IP address to connect to. Default: one of the host's addresses. */
-  readonly address?: string | undefined;
 }
 
 export type Posted =

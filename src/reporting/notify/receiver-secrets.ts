@@ -1,5 +1,6 @@
 /** Reads the Secrets that receivers refer to. They are not cached, so a rotation takes effect with the next message. */
 
+import { mapFields } from '../../api/fields.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { secretReader } from '../../system/kube/requests.ts';
@@ -28,10 +29,8 @@ export function receiverSecrets(
       const message = data.code === 'Forbidden' ? forbidden : `${subject} cannot be read: ${data.message}`;
       return { kind: 'unreadable', message };
     }
-    const decoded = Object.entries(data).map(
-      ([key, value]) => [key, Buffer.from(String(value), 'base64').toString('utf8')] as const,
-    );
-    return { kind: 'read', subject, values: Object.fromEntries(decoded) };
+    const values = mapFields(data, (value) => Buffer.from(String(value), 'base64').toString('utf8'));
+    return { kind: 'read', subject, values };
   };
 }
 

@@ -1,5 +1,5 @@
 /** Some provisioners name a volume's folder after its PVC, so two volumes can get the same one. Pure. */
-import { at, fieldsAt, textAt } from '../../../api/fields.ts';
+import { at, fieldsAt, filterFields, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { MOVER_NAMESPACE } from '../../objects/own-names.ts';
 
@@ -14,11 +14,7 @@ export function folderNaming(
   const parameters = Object.values(fieldsAt(storageClass, 'parameters') ?? {}).join(' ');
   const references = parameters.matchAll(/pvc\.(?:metadata\.)?(?:labels|annotations)\W+([\w./-]+)/gi);
   const referenced = new Set([...references].map(([, key]) => key));
-  return Object.fromEntries(
-    Object.entries(entries ?? {}).filter(
-      ([key]) => referenced.has(key) || /(path|dir|directory|folder)$/i.test(key),
-    ),
-  );
+  return filterFields(entries, (key) => referenced.has(key) || /(path|dir|directory|folder)$/i.test(key));
 }
 
 /** The server, if any, and the path, with a final slash. Undefined if the volume is not known to be a folder. */

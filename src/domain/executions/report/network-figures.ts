@@ -13,7 +13,7 @@ export function latencyTo(region: string, samples: readonly Millis[], at: Instan
   return [{ from: OPERATOR, to: `the API server of ${region}`, latency, measuredAt: toRfc3339(at) }];
 }
 
-interface Transfer {
+export interface ArchiveRead {
   /** The location, as shown in the report. */
   readonly from: string;
   readonly bytes: number;
@@ -22,7 +22,7 @@ interface Transfer {
 }
 
 /** Small transfers are ignored, because latency dominates their duration. */
-export function bandwidthOf({ from, bytes, took, at }: Transfer): readonly NetworkFigure[] {
+export function bandwidthOf({ from, bytes, took, at }: ArchiveRead): readonly NetworkFigure[] {
   if (bytes <= MIB || took <= 0) return [];
   const rate = bytes / MIB / toSeconds(took);
   const bandwidth = `${rate < 10 ? Math.round(rate * 10) / 10 : Math.round(rate)} MiB/s`;

@@ -188,7 +188,7 @@ const ownersOf = (object: KubeObject): readonly string[] =>
   (object.metadata.ownerReferences ?? []).map((owner) => ownerKey(object, owner));
 
 /** Volume data is replicated separately. A restored snapshot object would snapshot the new, still empty PVC. */
-const VOLUME_KINDS: ReadonlySet<string> = new Set([
+export const VOLUME_KINDS: ReadonlySet<string> = new Set([
   'PersistentVolume',
   'VolumeSnapshot.snapshot.storage.k8s.io',
   'VolumeSnapshotContent.snapshot.storage.k8s.io',

@@ -64,6 +64,10 @@ export function groupByCause(assessed: readonly AssessedScenario[], facts: Overv
     .toSorted((a, b) => Number(a.region === undefined) - Number(b.region === undefined));
 }
 
+/** The scenarios as their causes describe them, which takes a running failover of their region into account. */
+export const linesOf = (causes: readonly Cause[]): readonly AssessedScenario[] =>
+  causes.flatMap(({ consequences }) => consequences.flatMap(({ scenarios }) => scenarios));
+
 function titleOf(name: string, { regions, now }: OverviewFacts): string {
   const region = regions.find((one) => one.name === name);
   if (!isLost(region)) return `${name} is unreachable`;

@@ -1,6 +1,7 @@
 /** Copies the Secrets and ConfigMaps that a cloned Cluster needs, and keeps them current. */
+
 import { isDeepStrictEqual } from 'node:util';
-import { type Fields, fieldsAt, textAt } from '../../../api/fields.ts';
+import { type Fields, fieldsAt, mapFields, textAt } from '../../../api/fields.ts';
 import type { KubeObject, ObjectMeta, ObjectRef } from '../../../api/object.ts';
 import { SCENARIO_LABEL, scenarioLabel } from '../../../api/ownership.ts';
 import { REPLICATOR_LABEL } from '../../../api/v1alpha1/dr-scenario-replicators.ts';
@@ -40,16 +41,12 @@ async function write(
 }
 
 /** CloudNativePG's generated Secrets contain connection strings with the namespace. */
-function readdressed(data: Fields, from: Site, to: Site): Fields {
-  const rewrite = (value: unknown): string =>
-    Buffer.from(
-      Buffer.from(String(value), 'base64')
-        .toString('latin1')
-        .replaceAll(`${from.name}-rw.${from.namespace}`, `${to.name}-rw.${to.namespace}`),
-      'latin1',
-    ).toString('base64');
-  return Object.fromEntries(Object.entries(data).map(([key, value]) => [key, rewrite(value)]));
-}
+const readdressed = (data: Fields, from: Site, to: Site): Fields =>
+  mapFields(data, (value) =>
+    btoa(
+      atob(String(value)).replaceAll(`${from.name}-rw.${from.namespace}`, `${to.name}-rw.${to.namespace}`),
+    ),
+  );
 
 /**
  * A copy of an object that is also in recovery points gets the scenario's label, so that a restore can update it.

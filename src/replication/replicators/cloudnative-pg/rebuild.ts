@@ -2,7 +2,7 @@
  * Retires a former primary or a replica that cannot follow the primary's history. Its volumes and
  * Secrets are kept, and its manifest is saved so that it can be created again as a replica.
  */
-import { fieldsAt, parseJson, textAt } from '../../../api/fields.ts';
+import { fieldsAt, filterFields, mapFields, parseJson, textAt } from '../../../api/fields.ts';
 import { isPresent, type KubeObject } from '../../../api/object.ts';
 import { FIELD_MANAGER } from '../../../api/ownership.ts';
 import { REPLICATOR_LABEL } from '../../../api/v1alpha1/dr-scenario-replicators.ts';
@@ -58,9 +58,7 @@ export const retiredCluster = async (site: Site, signal: AbortSignal): Promise<K
   parseManifest(textAt(await site.api().get(CONFIG_MAPS, savedIn(site), signal), 'data', MANIFEST_KEY), site);
 
 export function manifestText({ metadata, spec }: KubeObject): string {
-  const annotations = Object.fromEntries(
-    Object.entries(metadata.annotations ?? {}).filter(([key]) => !key.startsWith('cnpg.io/fenced')),
-  );
+  const annotations = filterFields(metadata.annotations, (key) => !key.startsWith('cnpg.io/fenced'));
   return JSON.stringify({ labels: metadata.labels, annotations, spec });
 }
 
@@ -68,15 +66,11 @@ export function manifestText({ metadata, spec }: KubeObject): string {
 export function parseManifest(text: string | undefined, site: Site): KubeObject | undefined {
   const saved = parseJson(text ?? '');
   const spec = fieldsAt(saved, 'spec');
-  const texts = (field: string): Record<string, string> =>
-    Object.fromEntries(
-      Object.entries(fieldsAt(saved, field) ?? {}).map(([key, value]) => [key, String(value)]),
-    );
   const metadata = {
     namespace: site.namespace,
     name: site.name,
-    labels: texts('labels'),
-    annotations: texts('annotations'),
+    labels: mapFields(fieldsAt(saved, 'labels'), String),
+    annotations: mapFields(fieldsAt(saved, 'annotations'), String),
   };
   const { group, version, kind } = CNPG_CLUSTERS;
   return spec && { apiVersion: `${group}/${version}`, kind, metadata, spec };

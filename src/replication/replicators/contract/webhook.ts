@@ -19,12 +19,8 @@ const error = (message: string): Reply => ({ kind: 'error', message });
 export function webhookTransport(
   { url, secretName }: WebhookSpec,
   { scenario }: Subject,
-  deps: ReplicatorDeps,
+  { clock, replicatorServices: { signingKey, allowedUrls, network } }: ReplicatorDeps,
 ): Transport {
-  const {
-    clock,
-    replicatorServices: { signingKey, allowedUrls, network },
-  } = deps;
   return {
     interval: seconds(5),
     send: async (call, signal) => {

@@ -55,41 +55,29 @@ export async function capture(
   const namespaces = spec.resources.namespaces.filter((name) => !live.missingNamespaces.includes(name));
   const snapshotClass = await requestedClass(spec, source, signal);
   const owner = { ...scenario, objective: deps.objective };
-  const backup = {
-    scenario: owner,
-    spec,
-    settings,
-    types,
-    namespaces,
-    snapshotClass,
-    capturedAt,
-    source,
-    store,
-  };
+  const backup = { ...site, scenario: owner, types, namespaces, snapshotClass, capturedAt, source };
   const requestedNames: string[] = [];
+  using busy = new DisposableStack();
   const request = async (start = requestBackup): Promise<Requested> => {
     const requested = await start(backup, signal);
     requestedNames.push(requested.name);
     deps.busy.add(requested.name);
+    busy.defer(() => deps.busy.delete(requested.name));
     return requested;
   };
-  try {
-    const copied =
-      isSourceFenced || (isRequested && !hasCaptureHooks(spec.replication.hooks))
-        ? await copyCurrent(request, site, signal)
-        : await copyBetweenHooks(request, site, signal);
-    if (copied.kind === 'done') {
-      const { value: requested } = copied;
-      const withheld = forbiddenReadWarnings(live.forbidden, spec.source.region);
-      const sourceWarnings = [...live.unknownNameWarnings, ...withheld, ...failedApiWarnings(live.kinds)];
-      const warnings = [...recoveryWarnings, ...sourceWarnings, ...copied.warnings];
-      return await awaitAndPublish({ ...regions, requested, warnings, live, site }, signal);
-    }
-    for (const name of requestedNames) await discardBackup(name, site, signal);
-    return { kind: 'incomplete', messages: copied.messages };
-  } finally {
-    for (const name of requestedNames) deps.busy.delete(name);
+  const copied =
+    isSourceFenced || (isRequested && !hasCaptureHooks(spec.replication.hooks))
+      ? await copyCurrent(request, site, signal)
+      : await copyBetweenHooks(request, site, signal);
+  if (copied.kind === 'done') {
+    const { value: requested } = copied;
+    const withheld = forbiddenReadWarnings(live.forbidden, spec.source.region);
+    const sourceWarnings = [...live.unknownNameWarnings, ...withheld, ...failedApiWarnings(live.kinds)];
+    const warnings = [...recoveryWarnings, ...sourceWarnings, ...copied.warnings];
+    return await awaitAndPublish({ ...regions, requested, warnings, live, site }, signal);
   }
+  for (const name of requestedNames) await discardBackup(name, site, signal);
+  return { kind: 'incomplete', messages: copied.messages };
 }
 
 /** @throws KubeError, also if discovery fails for a kind in the newest point; StoreError, InvalidRulesError */

@@ -80,7 +80,6 @@ async function publishEnded({ stage, object }: Ended, run: Run, signal: AbortSig
   if (deleted.length > 0) return incomplete(...deleted);
   if (!(await exists(store, archiveKey(name), signal)))
     throw new VeleroProblem(
-      'LocationMismatch',
       `Velero reports backup ${name} as complete, but it is not in ${store.location}: point the BackupStorageLocation and replication.store.s3 at the same server`,
     );
   const volumeInfo = await readBackupFile(store, name, 'volumeinfo.json.gz', signal);

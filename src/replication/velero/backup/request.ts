@@ -235,7 +235,7 @@ export const FROZEN_QUEUE_TIMEOUT = minutes(1);
  * would otherwise stay frozen while other backups run.
  * @param namespace Velero's namespace
  * @param scenario its own backups are ignored, because a pending one is adopted or replaced
- * @throws VeleroProblem 'Stalled' when it is busy for an hour, KubeError
+ * @throws VeleroProblem when it is busy for an hour, KubeError
  */
 export async function untilIdle(
   cluster: Cluster,
@@ -252,7 +252,6 @@ export async function untilIdle(
     if (first === undefined) return true;
     if (between(since, clock.tick()) >= QUEUE_TIMEOUT)
       throw new VeleroProblem(
-        'Stalled',
         `Velero in ${cluster.name} has been busy with other backups for ${QUEUE_TIMEOUT / 60_000} minutes, currently ${namespace}/${first.metadata.name}: the hooks were not run, so that the application is not frozen while its backup is queued`,
       );
     return undefined;
@@ -273,7 +272,7 @@ function isAhead(backup: KubeObject): boolean {
 
 /**
  * @returns undefined if Velero chooses the class, or volume data is excluded
- * @throws VeleroProblem 'ClassMissing', KubeError
+ * @throws VeleroProblem, KubeError
  */
 export async function requestedClass(
   spec: DRScenarioSpec,
@@ -285,7 +284,6 @@ export async function requestedClass(
   const driver = textAt(await getOne(source, SNAPSHOT_CLASS, { name }, signal), 'driver');
   if (driver !== undefined) return { name, driver };
   throw new VeleroProblem(
-    'ClassMissing',
     `${source.name} has no VolumeSnapshotClass ${name}, which spec.replication.volumes.snapshotClass names`,
   );
 }

@@ -2,7 +2,7 @@
 
 import { at, definedFields } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
-import { instant } from '../../../domain/base/time.ts';
+import { fromRfc3339 } from '../../../domain/base/time.ts';
 import type { Log } from '../../runtime/log.ts';
 import { createSlots } from '../../runtime/slots.ts';
 import type { Cluster, ListOptions, RemoveOptions, ResourceType } from '../cluster.ts';
@@ -150,8 +150,7 @@ export function createCluster(connection: Connection, options: ClusterOptions): 
     // Every response has a Date header, whatever its status.
     time: async (signal) => {
       const { date = '' } = await transport.pass(getRequest('/version', { repeat: 'once' }), 1, signal);
-      const moment = Date.parse(date);
-      return Number.isNaN(moment) ? undefined : instant(moment);
+      return fromRfc3339(date);
     },
     raw: async (path, signal, how) => {
       const answer = await transport.call(getRequest(path, { accept: '*/*', ...how }), signal);

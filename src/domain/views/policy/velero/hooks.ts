@@ -2,7 +2,7 @@
  * Translates Velero's backup hooks. They are read from the running Pods, as Velero reads them, because users also
  * annotate Pods directly, and a hook without a running Pod would fail every capture. Pure.
  */
-import { arrayAt, at, parseJson, textAt, textsAt } from '../../../../api/fields.ts';
+import { arrayAt, at, filterFields, parseJson, textAt, textsAt } from '../../../../api/fields.ts';
 import { controllerOf, type KubeObject, objectKey } from '../../../../api/object.ts';
 import { boundedName } from '../../../../api/ownership.ts';
 import { type HookSpec, hooks as hooksSchema } from '../../../../api/v1alpha1/dr-scenario-volumes.ts';
@@ -61,9 +61,7 @@ function selectorsFor(pod: KubeObject, objects: readonly KubeObject[]) {
   const ofWorkloads = objects
     .filter(({ apiVersion }) => apiVersion === 'apps/v1')
     .map((one) => ({ name: one.metadata.name, labels: labelsAt(one, 'spec', 'selector', 'matchLabels') }));
-  const stable: Labels = Object.fromEntries(
-    Object.entries(labels).filter(([label]) => !/(hash|generation|version|\/chart)$/.test(label)),
-  );
+  const stable: Labels = filterFields(labels, (label) => !/(hash|generation|version|\/chart)$/.test(label));
   return [...ofWorkloads, { name, labels: stable }].filter(
     (one) => Object.keys(one.labels).length > 0 && matches({ matchLabels: one.labels }, labels),
   );
