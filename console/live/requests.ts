@@ -1,9 +1,7 @@
 /** Requests to the console's server, which forwards them to the API server with the user's own credentials. */
-
 import { z } from 'zod';
 import { API_VERSION } from '../../src/api/v1alpha1/common.ts';
-import type { Instant } from '../../src/domain/base/time.ts';
-import { fromRfc3339 } from '../../src/domain/base/time.ts';
+import { fromRfc3339, type Instant } from '../../src/domain/base/time.ts';
 
 export const API = `/api/kube/apis/${API_VERSION}`;
 

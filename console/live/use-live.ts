@@ -1,5 +1,4 @@
 /** Hooks that give components access to the live cluster state, and send their requests. */
-
 import { createContext } from 'preact';
 import { useContext, useEffect, useState } from 'preact/hooks';
 import type { Instant } from '../../src/domain/base/time.ts';

@@ -36,6 +36,14 @@ export interface KubeObject {
   readonly [field: string]: unknown;
 }
 
+export const withMetadata = (object: KubeObject, changes: Partial<ObjectMeta>): KubeObject => ({
+  ...object,
+  metadata: { ...object.metadata, ...changes },
+});
+
+export const annotated = (object: KubeObject, added: ObjectMeta['annotations']): KubeObject =>
+  withMetadata(object, { annotations: { ...object.metadata.annotations, ...added } });
+
 /** Identifies an object independently of its API version. */
 export interface ObjectRef {
   /** API group; '' for the core group. */

@@ -56,8 +56,8 @@ export const START_ANNOTATION_PREFIX = 'start.antipode.dev/';
 /** Annotation that a user sets on a DRScenario to confirm that missing points are lost: names separated by commas or spaces. */
 export const POINTS_GONE_ANNOTATION = 'antipode.dev/points-gone';
 
-/** Limit of a label value, set by Kubernetes. */
-const LABEL_LIMIT = 63;
+/** The length limit of a label value, and of the names of namespaces, Jobs and other objects that labels refer to. */
+export const LABEL_LIMIT = 63;
 const HASH_LENGTH = 16;
 
 /**

@@ -1,5 +1,4 @@
 /** The console's request handler: checks access, routes the request, then serves or forwards it. */
-
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Clock } from '../domain/base/time.ts';
 import type { Transport } from '../system/kube/client/transport.ts';

@@ -5,9 +5,12 @@ import type { KubeObject } from '../api/object.ts';
 import { FIELD_MANAGER } from '../api/ownership.ts';
 import { API_VERSION, GROUP, VERSION } from '../api/v1alpha1/common.ts';
 import type { KindDefinition } from '../api/v1alpha1/kind-definition.ts';
+import { parseResource } from '../api/v1alpha1/parse.ts';
 import { FENCING_FINALIZER } from '../api/v1alpha1/placement.ts';
+import { regionHealthKind } from '../api/v1alpha1/region-health.ts';
+import type { RegionObject } from '../domain/records/scenario/facts.ts';
 import type { Cluster, ResourceType, Urgency } from '../system/kube/cluster.ts';
-import { KubeError } from '../system/kube/errors.ts';
+import { isKubeError, KubeError } from '../system/kube/errors.ts';
 
 /** The resource type of one of our kinds, known without discovery. */
 export function resourceOf(definition: KindDefinition): ResourceType {
@@ -74,7 +77,7 @@ export async function publishStatus(
       await cluster.apply(withStatus(base, status), options, signal);
       return;
     } catch (error) {
-      if (!isConflict(error) || attempt === STATUS_ATTEMPTS) throw error;
+      if (!isKubeError(error, 'Conflict') || attempt === STATUS_ATTEMPTS) throw error;
       const live = await cluster.get(resourceOf(definition), object.metadata, signal, urgency);
       if (live === undefined || live.metadata.uid !== object.metadata.uid) throw error;
       // After a lost response, the client's retry conflicts with the write itself.
@@ -97,9 +100,6 @@ function withoutEmptied(wanted: Fields, current: Fields): Fields {
   });
   return Object.fromEntries(entries);
 }
-
-export const isConflict = (error: unknown): boolean =>
-  error instanceof KubeError && error.code === 'Conflict';
 
 function withStatus({ kind, metadata }: KubeObject, status: object): KubeObject {
   const { name, namespace, uid, resourceVersion } = metadata;
@@ -159,4 +159,13 @@ export async function setFinalizer(
     { metadata: { resourceVersion, finalizers } },
     signal,
   );
+}
+
+/** @throws KubeError */
+export async function listRegions(objective: Cluster, signal: AbortSignal): Promise<readonly RegionObject[]> {
+  const { items } = await objective.list(resourceOf(regionHealthKind), {}, signal);
+  return items.map((one) => ({
+    name: one.metadata.name,
+    status: parseResource(one, regionHealthKind).status,
+  }));
 }

@@ -1,5 +1,4 @@
 /** Direct access to the files of a volume. Paths are bytes, because a file name need not be valid UTF-8. */
-
 import { execFile } from 'node:child_process';
 import {
   closeSync,

@@ -1,5 +1,4 @@
 /** Stores a folder, in which a database has made a consistent copy of its whole volume, as if it were that volume. */
-
 import { closeSync, constants, openSync, readlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { type BackupOperation, failure, type MoverResult } from '../domain/data/mover/task.ts';

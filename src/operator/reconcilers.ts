@@ -40,7 +40,7 @@ import { createMirrors } from '../replication/source/mirrors.ts';
 import { createTransfers } from '../replication/volumes/transfers.ts';
 import { createWaitingMovers } from '../replication/volumes/waiting-movers.ts';
 import type { Metrics } from '../reporting/metrics/metrics.ts';
-import { signingKeys } from '../reporting/notify/receiver-secrets.ts';
+import { receiverSecrets } from '../reporting/notify/receiver-secrets.ts';
 import type { Clusters } from '../system/kube/cluster.ts';
 import { createEventRecorder } from '../system/kube/controller/event-recorder.ts';
 import type { Leadership } from '../system/kube/controller/leader-election.ts';
@@ -155,7 +155,7 @@ export function createReconcilers(
     replicatorServices: {
       secrets,
       random,
-      signingKey: signingKeys(objective, namespace),
+      signingKey: receiverSecrets(objective, namespace),
       allowedUrls: (team: string) => receiversFor({ namespace: team, policy: options.access }),
       network: outside.network,
       openBucket: outside.openBucket,

@@ -2,7 +2,6 @@
  * The replication engine, which creates, removes and restores a scenario's recovery points, and the types that it
  * shares with the other services. The native and Velero engines both implement it.
  */
-
 import type { KubeObject } from '../api/object.ts';
 import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
 import type { VolumesSpec } from '../api/v1alpha1/dr-scenario-volumes.ts';

@@ -1,5 +1,4 @@
 /** Controls for a pending or running execution. They match the CLI's `pause`, `approve` and related commands. */
-
 import { useState } from 'preact/hooks';
 import type { StepStatus } from '../../../src/api/v1alpha1/dr-execution.ts';
 import type { Control } from '../../../src/api/v1alpha1/dr-execution-control.ts';

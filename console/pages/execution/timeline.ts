@@ -1,5 +1,4 @@
 /** Names the steps of an execution, places them on a time axis and marks the critical path. Pure. */
-
 import type { DRExecutionStatus, StepStatus } from '../../../src/api/v1alpha1/dr-execution.ts';
 import {
   elapsed,
@@ -11,8 +10,7 @@ import {
   parseDuration,
   toRfc3339,
 } from '../../../src/domain/base/time.ts';
-import type { StepSpan } from '../../../src/domain/executions/report/critical-path.ts';
-import { criticalPath, spanOf } from '../../../src/domain/executions/report/critical-path.ts';
+import { criticalPath, type StepSpan, spanOf } from '../../../src/domain/executions/report/critical-path.ts';
 import { subjectOf } from '../../../src/domain/records/journal/step-kinds.ts';
 import { partsOf, shortName } from '../../parts/names.ts';
 

@@ -1,5 +1,4 @@
 /** The failover dialog. It shows the consequences, and requires the scenario's name and a reason. */
-
 import { useState } from 'preact/hooks';
 import type { PointStatus } from '../../../src/api/v1alpha1/dr-scenario-points.ts';
 import { findCondition } from '../../../src/domain/base/conditions.ts';

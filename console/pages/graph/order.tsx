@@ -1,5 +1,4 @@
 /** The section with a scenario's units and their recovery order, as of the latest recovery point. */
-
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { newestFirst } from '../../../src/domain/data/points/point-order.ts';
 import { omissionText } from '../../../src/domain/graph/render/record.ts';

@@ -1,12 +1,10 @@
 /** The graph as a layered diagram, with the first units on the left. */
-
 import type { TargetedKeyboardEvent } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { GraphRecord } from '../../../src/domain/graph/render/record.ts';
 import { type Drawing, link, nearest } from './drawing.ts';
 import type { ToDraw } from './sketch.ts';
-import type { ViewProps } from './use-choice.ts';
-import { useFocusOn } from './use-choice.ts';
+import { useFocusOn, type ViewProps } from './use-choice.ts';
 
 export function Picture({ record, matches, choice }: ViewProps) {
   const drawing = useDrawing({ record, open: choice.open });

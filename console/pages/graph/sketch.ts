@@ -2,9 +2,11 @@
  * Decides the content of a graph diagram: a box for each unit or collapsed namespace, and the edges between them.
  * layout.ts computes the positions. Pure.
  */
-
-import type { Needs } from '../../../src/domain/graph/ordering/topology.ts';
-import { needsBetween, stronglyConnectedComponents } from '../../../src/domain/graph/ordering/topology.ts';
+import {
+  type Needs,
+  needsBetween,
+  stronglyConnectedComponents,
+} from '../../../src/domain/graph/ordering/topology.ts';
 import type { GraphRecord } from '../../../src/domain/graph/render/record.ts';
 import { count, partsOf } from '../../parts/names.ts';
 

@@ -1,5 +1,4 @@
 /** The scenario list: under each cause the states that it led to, each explained once. Long groups are shortened. */
-
 import { useMemo, useState } from 'preact/hooks';
 import { directionOf, scenarioKeyOf } from '../../../src/domain/records/scenario/facts.ts';
 import { type Advice, type Cause, groupByCause, linesOf } from '../../../src/domain/views/overview/causes.ts';

@@ -1,5 +1,4 @@
 /** A browser for the files of one PVC in a recovery point. */
-
 import { useEffect, useState } from 'preact/hooks';
 import { formatBytes } from '../../../src/domain/base/progress.ts';
 import { type FileEntry, parseFileList } from '../../../src/domain/data/mover/file-list.ts';

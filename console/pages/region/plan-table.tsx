@@ -1,5 +1,4 @@
 /** The scenarios of a region in their order, with a checkbox each. */
-
 import { describeLoss } from '../../../src/domain/executions/protection/loss.ts';
 import type { LeftOutScenario } from '../../../src/domain/records/scenario/ownership-states.ts';
 import type { PlannedScenario } from '../../../src/domain/views/region/plan.ts';

@@ -25,8 +25,7 @@ import {
   notableRows,
   shareNotes,
 } from './recovery-layout.ts';
-import type { Interval, RecoveryRow } from './recovery-rows.ts';
-import { describeState } from './recovery-rows.ts';
+import { describeState, type Interval, type RecoveryRow } from './recovery-rows.ts';
 
 const SERIES = { predicted: 'Predicted', actual: 'Actual' } as const;
 

@@ -1,5 +1,4 @@
 /** The page of a region: what would return after its failure, what is not protected, and the operations on all of it. */
-
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import { hasEnded } from '../../../src/domain/records/journal/ended.ts';
 import { moves } from '../../../src/domain/records/journal/plan-kind.ts';

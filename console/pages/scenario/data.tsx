@@ -16,8 +16,7 @@ import { Ago } from '../../parts/figures.tsx';
 import { count, partsOf } from '../../parts/names.ts';
 import { Message } from '../../parts/notice.tsx';
 import { CollapsibleSection } from '../../parts/section.tsx';
-import type { Mark } from '../../parts/state.tsx';
-import { State } from '../../parts/state.tsx';
+import { type Mark, State } from '../../parts/state.tsx';
 import { CompactTable, Named } from '../../parts/table.tsx';
 
 const CONSISTENCY: Readonly<Record<Consistency, string>> = {

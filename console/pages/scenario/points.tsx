@@ -1,5 +1,4 @@
 /** The recovery points of a scenario, newest first, with their age, verification state and PVC data. */
-
 import { useEffect, useState } from 'preact/hooks';
 import type { PointStatus } from '../../../src/api/v1alpha1/dr-scenario-points.ts';
 import { firstFew } from '../../../src/domain/base/first-few.ts';

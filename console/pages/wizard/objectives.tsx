@@ -1,5 +1,4 @@
 /** Step 1 of the wizard: the objectives and the regions. */
-
 import type { RegionObject } from '../../../src/domain/records/scenario/facts.ts';
 import { described, Field, NO_CHOICE, Select } from '../../parts/field.tsx';
 import { type Amount, UNITS, type Unit } from './amount.ts';

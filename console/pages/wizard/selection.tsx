@@ -1,5 +1,4 @@
 /** Step 2 of the wizard: the namespaces and workloads to protect, and the dependencies that are included with them. */
-
 import { useState } from 'preact/hooks';
 import type { ScenarioObject } from '../../../src/domain/records/scenario/facts.ts';
 import { Problem, Search } from '../../parts/field.tsx';
@@ -7,8 +6,7 @@ import { count, shortName } from '../../parts/names.ts';
 import { Section } from '../../parts/section.tsx';
 import type { StepProps } from './objectives.tsx';
 import { leftOut, type Support, servicesIn, supportIn } from './services.ts';
-import type { Exclusions } from './services-of.tsx';
-import { Services, UnitChoice } from './services-of.tsx';
+import { type Exclusions, Services, UnitChoice } from './services-of.tsx';
 import type { SourcePreview } from './use-draft-preview.ts';
 
 interface Props extends StepProps {

@@ -1,5 +1,4 @@
 /** `antipode console`: serves the web console on loopback with the user's own credentials until interrupted. */
-
 import { InvalidArgumentError } from 'commander';
 import { textAt } from '../../api/fields.ts';
 import { createSession, loopbackGuard } from '../../console-server/guard.ts';

@@ -8,8 +8,7 @@ import {
   withAnswerOptions,
   withObjective,
 } from '../connection/with-objective.ts';
-import type { Outcome } from '../output/outcome.ts';
-import { done } from '../output/outcome.ts';
+import { done, type Outcome } from '../output/outcome.ts';
 import { describeEnd, downloadReport, readEnded, verifyReport } from './verify-report.ts';
 
 export const addReportCommand: AddCommand = (program, around, ended) => {

@@ -4,7 +4,6 @@
  * the user may read that Secret, or with the user's own context if there is no
  * Secret. Otherwise the result is `unknown` with the reason.
  */
-
 import { type KubeObject, refKey } from '../../api/object.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { Clock } from '../../domain/base/time.ts';

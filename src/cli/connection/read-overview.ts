@@ -5,7 +5,7 @@ import { drScenarioKind } from '../../api/v1alpha1/dr-scenario.ts';
 import { isDraft } from '../../api/v1alpha1/draft-name.ts';
 import { type Parsed, parseResource } from '../../api/v1alpha1/parse.ts';
 import { regionHealthKind } from '../../api/v1alpha1/region-health.ts';
-import { resourceOf } from '../../controllers/resources.ts';
+import { listRegions, resourceOf } from '../../controllers/resources.ts';
 import { alike } from '../../domain/base/alike.ts';
 import { isEndPhase } from '../../domain/records/journal/ended.ts';
 import { MOVES } from '../../domain/records/journal/plan-kind.ts';
@@ -112,14 +112,8 @@ const withName = <Spec, Status>(object: KubeObject, parsed: Parsed<Spec, Status>
 
 /** RegionHealths are cluster-scoped, so a user who may read scenarios may still be forbidden to read them. */
 function readRegions(objective: Cluster, signal: AbortSignal): Promise<Read<readonly RegionObject[]>> {
-  const read = async (): ReturnType<typeof readRegions> => {
-    const { items } = await objective.list(REGIONS, {}, signal);
-    const value = items.map((one) => ({
-      name: one.metadata.name,
-      status: parseResource(one, regionHealthKind).status,
-    }));
-    return { value, notes: [] };
-  };
+  const read = (): ReturnType<typeof readRegions> =>
+    listRegions(objective, signal).then((value) => ({ value, notes: [] }));
   return ifPermitted(read, (message) => ({ value: [], notes: [`region health is not shown: ${message}`] }));
 }
 

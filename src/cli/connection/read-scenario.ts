@@ -1,5 +1,4 @@
 /** Reads a scenario and its published graph from the objective cluster. */
-
 import { textAt } from '../../api/fields.ts';
 import {
   type DRScenarioSpec,

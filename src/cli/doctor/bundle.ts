@@ -1,5 +1,4 @@
 /** `doctor --bundle`: saves resources, Events and logs for a bug report. Whatever cannot be read is listed in the file. */
-
 import { arrayAt, type Fields, fieldsAt, numberAt, parseJson, pick, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { API_VERSION } from '../../api/v1alpha1/common.ts';

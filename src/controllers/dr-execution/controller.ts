@@ -37,8 +37,8 @@ import {
   type Next,
   type Reconcile,
 } from '../../system/kube/controller/reconciler.ts';
+import { isKubeError } from '../../system/kube/errors.ts';
 import { createSlots } from '../../system/runtime/slots.ts';
-import { isConflict } from '../resources.ts';
 import type { IsForeign } from '../shard.ts';
 import { beginExecution, keepPending, refuseExecution } from './admission/begin.ts';
 import { checkJournal } from './admission/missed-moves.ts';
@@ -238,7 +238,7 @@ async function advance(
     ...(retries === 0 ? {} : { retries }),
   };
   await publish(execution, status, deps, signal).catch((error: unknown) => {
-    if (isConflict(error)) cache.run.unpublished = unpublished;
+    if (isKubeError(error, 'Conflict')) cache.run.unpublished = unpublished;
     throw error;
   });
   if (isJoining) return REQUEUE_SOON;

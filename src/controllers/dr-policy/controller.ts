@@ -11,12 +11,11 @@ import {
 import { drScenarioKind } from '../../api/v1alpha1/dr-scenario.ts';
 import { parseResource } from '../../api/v1alpha1/parse.ts';
 import type { DRPolicyReason } from '../../api/v1alpha1/reasons/dr-policy.ts';
-import { regionHealthKind } from '../../api/v1alpha1/region-health.ts';
 import { type ConditionUpdate, withConditions } from '../../domain/base/conditions.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
 import { seconds } from '../../domain/base/time.ts';
 import { retentionProblem } from '../../domain/data/points/retention.ts';
-import { currentNamespaces, isProvided, type RegionObject } from '../../domain/records/scenario/facts.ts';
+import { currentNamespaces, isProvided } from '../../domain/records/scenario/facts.ts';
 import { dated } from '../../domain/views/overview/coverage-age.ts';
 import { coverageOf } from '../../domain/views/policy/coverage.ts';
 import {
@@ -29,7 +28,6 @@ import { objectCoverageOf, withInventory } from '../../domain/views/policy/objec
 import { describeProblems, scenariosCondition } from '../../domain/views/policy/scenario-problems.ts';
 import type { PolicyObject } from '../../domain/views/region/plan.ts';
 import type { Metrics } from '../../reporting/metrics/metrics.ts';
-import type { Cluster } from '../../system/kube/cluster.ts';
 import { after, done, keyText, type Reconcile } from '../../system/kube/controller/reconciler.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { orRejection } from '../../system/request-outcome.ts';
@@ -37,7 +35,7 @@ import { createSlots } from '../../system/runtime/slots.ts';
 import { createBackgroundRead } from '../background-read.ts';
 import type { Deps, Watched } from '../deps.ts';
 import { parsedScenarios } from '../region-order.ts';
-import { publishStatus, resourceOf } from '../resources.ts';
+import { listRegions, publishStatus, resourceOf } from '../resources.ts';
 import { queuedToMove } from '../scenario-owners.ts';
 import { type Cause, type GatherDeps, gatherPolicy, type PolicyInputs } from './gather.ts';
 import { currentInventory, heldKeys, type InventoryCache } from './inventory.ts';
@@ -140,7 +138,7 @@ async function enforcePolicy(
   const own = scenarios.filter(isGeneratedBy(policy));
   rejections.push(...describeProblems(own, deps.clock.now(), ({ reason }) => reason === 'InvalidSpec'));
   if (selectable) rejections.push(...unusedHooks(policy.spec, manifests, selectable));
-  const [now, regions] = [deps.clock.now(), await readRegions(deps.cachedObjective, signal)];
+  const [now, regions] = [deps.clock.now(), await listRegions(deps.cachedObjective, signal)];
   const coverageIn = (spec: PolicyObject['spec'], { namespaces, pvcs }: PolicySource): RegionCoverage =>
     dated(coverageOf({ ...policy, spec }, namespaces, pvcs, scenarios, now, regions), now);
   const holders = inventory?.added.length ? scenarios : [];
@@ -178,14 +176,6 @@ async function enforcePolicy(
       scenariosCondition(own, manifests.length - own.length, now),
     ],
   };
-}
-
-async function readRegions(objective: Cluster, signal: AbortSignal): Promise<readonly RegionObject[]> {
-  const { items } = await objective.list(resourceOf(regionHealthKind), {}, signal);
-  return items.map((object) => ({
-    name: object.metadata.name,
-    status: parseResource(object, regionHealthKind).status,
-  }));
 }
 
 function retentionConditions({ template, tiers }: PolicyObject['spec']): readonly ConditionUpdate[] {

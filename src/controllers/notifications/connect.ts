@@ -4,7 +4,7 @@ import { formatOf } from '../../domain/views/notify/formats.ts';
 import type { Subscription } from '../../domain/views/notify/subscriptions.ts';
 import { parseConnectionSecret, withConnectionSecret } from '../../reporting/notify/connection-secret.ts';
 import type { Post } from '../../reporting/notify/post.ts';
-import { receiverSecrets, signingKeys } from '../../reporting/notify/receiver-secrets.ts';
+import { receiverSecrets, signingKeyIn } from '../../reporting/notify/receiver-secrets.ts';
 import type { Deps } from '../deps.ts';
 import { isUrlAllowed, NOT_ALLOWED, type NotifyOptions, reportNotAllowed } from './audience.ts';
 
@@ -29,7 +29,7 @@ interface ConnectDeps extends Deps<'objective' | 'namespace' | 'events'> {
 const unusable = (message: string): Connected => ({ kind: 'unusable', message });
 
 export function connector(deps: ConnectDeps): Connect {
-  const readSigningKey = signingKeys(deps.objective, deps.namespace);
+  const readSecret = receiverSecrets(deps.objective, deps.namespace);
   return async (subscription, signal) => {
     const { receiver, scenario } = subscription;
     const connection = await addressOf(subscription, deps, signal);
@@ -40,8 +40,9 @@ export function connector(deps: ConnectDeps): Connect {
     }
     const secretName = receiver.webhook?.secretName;
     if (secretName === undefined) return connection;
-    const secret = await readSigningKey(scenario?.metadata.namespace, secretName, signal);
-    return secret.kind === 'read' ? { ...connection, signingKey: secret.key } : unusable(secret.message);
+    const secret = await readSecret(scenario?.metadata.namespace, secretName, signal);
+    if (secret.kind === 'unreadable') return unusable(secret.message);
+    return { ...connection, signingKey: signingKeyIn(secret.values) };
   };
 }
 

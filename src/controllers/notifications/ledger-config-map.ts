@@ -3,7 +3,6 @@
  * operator's namespace, so that a restart neither loses nor repeats notifications. It is written only when a
  * notification is queued or delivered.
  */
-
 import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
 import { mapFields, parseJson, textAt } from '../../api/fields.ts';
@@ -15,6 +14,7 @@ import { OUTCOMES } from '../../domain/views/notify/notification.ts';
 import type { OutboxEntry } from '../../domain/views/notify/outbox.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { CONFIG_MAPS } from '../../system/kube/resource-types.ts';
+import { createSlots } from '../../system/runtime/slots.ts';
 import { applyConfigMap } from '../resources.ts';
 
 export const LEDGER_NAME = 'antipode-notifications';
@@ -66,7 +66,7 @@ const told = z.record(z.string(), z.array(z.string()));
 
 export function createLedger({ objective, namespace }: LedgerDeps): Ledger {
   let records: Records | undefined;
-  let last: Promise<unknown> = Promise.resolve();
+  const turns = createSlots();
   const write = async (update: (records: Records) => Records, signal: AbortSignal): Promise<Records> => {
     const before =
       records ?? recordsIn(await objective.get(CONFIG_MAPS, { namespace, name: LEDGER_NAME }, signal));
@@ -78,12 +78,8 @@ export function createLedger({ objective, namespace }: LedgerDeps): Ledger {
     records = after;
     return after;
   };
-  const change: Ledger['change'] = (update, signal) => {
-    const result = last.then(() => write(update, signal));
-    // A failed change must not block the next one. Its caller receives the error.
-    last = result.catch(() => undefined);
-    return result;
-  };
+  const change: Ledger['change'] = (update, signal) =>
+    turns.run({ key: LEDGER_NAME, limit: 1 }, signal, () => write(update, signal));
   return { change, read: (signal) => change((unchanged) => unchanged, signal) };
 }
 

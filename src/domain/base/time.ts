@@ -27,6 +27,7 @@ export interface Clock {
 export const millis = (value: number): Millis => value as Millis;
 export const seconds = (value: number): Millis => (value * 1000) as Millis;
 export const minutes = (value: number): Millis => (value * 60_000) as Millis;
+export const DAY = minutes(24 * 60);
 export const toSeconds = (duration: Millis): number => duration / 1000;
 export const instant = (epochMillis: number): Instant => epochMillis as Instant;
 /** For implementations of {@link Clock}; everyone else gets ticks from one. */

@@ -2,7 +2,6 @@
  * Starts a read transaction on an application's SQLite file. That works on a read-only mount, and the kernel ends it
  * with this process. Closing any other descriptor of the file or its `-shm` file would silently release the lock.
  */
-
 import { closeSync, constants, lstatSync, openSync, readSync, realpathSync } from 'node:fs';
 import { DatabaseSync } from 'node:sqlite';
 import { pathToFileURL } from 'node:url';

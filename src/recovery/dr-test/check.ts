@@ -5,7 +5,7 @@
 import { runInNewContext } from 'node:vm';
 import { arrayAt, fieldsAt, numberAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
-import { distinctName } from '../../api/ownership.ts';
+import { distinctName, LABEL_LIMIT } from '../../api/ownership.ts';
 import type { CheckSpec } from '../../api/v1alpha1/dr-scenario-verification.ts';
 import { formatDuration, type Millis, millis, seconds } from '../../domain/base/time.ts';
 import { SEND_REQUEST_PROGRAM } from '../../domain/executions/dr-test/embedded-programs.ts';
@@ -138,7 +138,6 @@ async function checkExec(
   return { kind: 'not-yet', message: `did not finish within ${formatDuration(timeout)} ${where}${excerpt}` };
 }
 
-const NAME_LIMIT = 63;
 const PRODUCTION_JOB_TTL_SECONDS = 3600;
 
 async function runJob(
@@ -158,7 +157,7 @@ async function runJob(
   const name = distinctName(
     'antipode-check',
     productionRun === undefined ? [check.name] : [check.name, productionRun],
-    NAME_LIMIT,
+    LABEL_LIMIT,
   );
   const job = await getOne(target, JOBS, { namespace, name }, signal);
   if (job === undefined) {

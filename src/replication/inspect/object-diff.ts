@@ -1,5 +1,4 @@
 /** Shows how an object has changed, as a unified diff of its YAML. The values of a Secret never appear. Pure. */
-
 import { structuredPatch } from 'diff';
 import { dump } from 'js-yaml';
 import { at, type Fields, fieldsAt, mapFields, parseJson, pick } from '../../api/fields.ts';

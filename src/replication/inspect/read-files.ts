@@ -2,7 +2,6 @@
  * Lists and reads files of a mover's snapshot with restic, beside the operator. That needs no region, and no user gets
  * the credentials of the store. restic reads only the index, the folders on the path, and the file.
  */
-
 import { posix } from 'node:path';
 import { z } from 'zod';
 import { parseJson } from '../../api/fields.ts';

@@ -6,7 +6,7 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { arrayAt, at, type Fields, fieldsAt, isFields, textAt } from '../../api/fields.ts';
-import type { KubeObject } from '../../api/object.ts';
+import { annotated, type KubeObject } from '../../api/object.ts';
 import { CHOSEN_ANNOTATION, FIELD_MANAGER } from '../../api/ownership.ts';
 import { truncate } from '../../api/truncate.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
@@ -69,9 +69,7 @@ export function markChoices(
     if (value === undefined) return false;
     return !isDeepStrictEqual(value, at(original, 'spec', name)) || isConfirmed(name, value);
   });
-  if (names.length === 0) return object;
-  const annotations = { ...object.metadata.annotations, [CHOSEN_ANNOTATION]: names.join(',') };
-  return { ...object, metadata: { ...object.metadata, annotations } };
+  return names.length === 0 ? object : annotated(object, { [CHOSEN_ANNOTATION]: names.join(',') });
 }
 
 /**

@@ -3,7 +3,7 @@
  * isolated (domain/executions/dr-test/isolate-object.ts), and cluster-scoped objects are omitted. Every omission has a recorded reason.
  */
 
-import { type KubeObject, objectKey, ownerKeys, parseRefKey } from '../../api/object.ts';
+import { type KubeObject, objectKey, ownerKeys, parseRefKey, withMetadata } from '../../api/object.ts';
 import type { DatabasesSpec } from '../../api/v1alpha1/dr-scenario-databases.ts';
 import type { TransformSpec } from '../../api/v1alpha1/dr-scenario-transforms.ts';
 import { profilesOf } from '../../domain/data/databases/profiles.ts';
@@ -274,7 +274,5 @@ const servicesIn = ({ manifest }: OpenPoint, namesOf: NamesOf) =>
 function withoutOwnersIn(keys: ReadonlySet<string>, object: KubeObject): KubeObject {
   const all = object.metadata.ownerReferences ?? [];
   const ownerReferences = all.filter((owner) => !ownerKeys(object, owner).some((key) => keys.has(key)));
-  return ownerReferences.length === all.length
-    ? object
-    : { ...object, metadata: { ...object.metadata, ownerReferences } };
+  return ownerReferences.length === all.length ? object : withMetadata(object, { ownerReferences });
 }

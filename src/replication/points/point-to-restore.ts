@@ -6,7 +6,7 @@
  */
 
 import { fieldsAt } from '../../api/fields.ts';
-import type { KubeObject } from '../../api/object.ts';
+import { type KubeObject, withMetadata } from '../../api/object.ts';
 import type { TransformSpec } from '../../api/v1alpha1/dr-scenario-transforms.ts';
 import type { RunningTemplate } from '../../domain/data/readiness-baseline/running-template.ts';
 import type { RestoreExclusions } from '../../domain/executions/exclusions.ts';
@@ -107,7 +107,5 @@ function withInstanceStates(point: OpenPoint): OpenPoint {
   return pinned.size === 0 ? point : { ...point, object: (key) => pinned.get(key) ?? point.object(key) };
 }
 
-const withoutReservedLabels = (instance: KubeObject): KubeObject => ({
-  ...instance,
-  metadata: { ...instance.metadata, labels: withoutKeys(instance.metadata.labels, RESERVED_LABELS) ?? {} },
-});
+const withoutReservedLabels = (instance: KubeObject): KubeObject =>
+  withMetadata(instance, { labels: withoutKeys(instance.metadata.labels, RESERVED_LABELS) ?? {} });

@@ -1,5 +1,4 @@
 /** Opens recovery points with every digest checked, and removes points that were never published. */
-
 import { createHash } from 'node:crypto';
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import {

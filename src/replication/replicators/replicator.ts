@@ -8,7 +8,7 @@ import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { ReplicatorStatus } from '../../api/v1alpha1/dr-scenario-replicators.ts';
 import type { Clock, Instant, Millis } from '../../domain/base/time.ts';
 import type { Guard } from '../../domain/data/points/last-good-data.ts';
-import type { SigningKeys } from '../../reporting/notify/receiver-secrets.ts';
+import type { ReadSecret } from '../../reporting/notify/receiver-secrets.ts';
 import type { Cluster, ScenarioClusters } from '../../system/kube/cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import type { Network } from '../../system/probes/network.ts';
@@ -78,7 +78,7 @@ export interface Subject {
 export interface ReplicatorServices {
   /** Reads Secrets of the operator's namespace. */
   readonly secrets: SecretReader;
-  readonly signingKey: SigningKeys;
+  readonly signingKey: ReadSecret;
   /** The URL prefixes that the scenarios of a namespace may call. Undefined allows any. */
   readonly allowedUrls: (namespace: string) => readonly string[] | undefined;
   readonly random: Random;

@@ -37,8 +37,8 @@ export class Presence {
     // Cluster-scoped kinds can have very many unrelated objects, so they are never listed.
     if (namespace === undefined || isPvc(object)) return false;
     const group = groupOfKey(key);
-    if (!this.#names.has(group) && (sizesIn(this.#point).get(group) ?? 0) < MIN_OBJECTS_TO_LIST) return false;
-    if (!this.#names.has(group))
+    const size = groupsIn(this.#point).get(group)?.length ?? 0;
+    if (!this.#names.has(group) && size >= MIN_OBJECTS_TO_LIST)
       await this.#listOnce(group, signal, (detached) => this.list(key, type, namespace, detached));
     return this.#names.get(group)?.has(name) === false && !this.#invalidated.has(key);
   }
@@ -77,16 +77,11 @@ export class Presence {
   }
 }
 
-const sizesIn = memoize(({ manifest }: OpenPoint) => sizesOf(manifest.objects.map(({ key }) => key)));
+const groupsIn = memoize(({ manifest }: OpenPoint) =>
+  Map.groupBy(manifest.objects, ({ key }) => groupOfKey(key)),
+);
 
 const isPvc = ({ kind }: KubeObject): boolean => kind === 'PersistentVolumeClaim';
 
 /** Returns the kind and namespace part of a refKey. */
 export const groupOfKey = (key: string): string => key.slice(0, key.lastIndexOf('/'));
-
-/** Counts refKeys by {@link groupOfKey}. */
-export function sizesOf(keys: readonly string[]): ReadonlyMap<string, number> {
-  const sizes = new Map<string, number>();
-  for (const group of keys.map(groupOfKey)) sizes.set(group, (sizes.get(group) ?? 0) + 1);
-  return sizes;
-}

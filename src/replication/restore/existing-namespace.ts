@@ -7,6 +7,7 @@ import type { KubeObject } from '../../api/object.ts';
 import { FIELD_MANAGER } from '../../api/ownership.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
 import { isSystemNamespace } from '../../domain/graph/selection/cluster-supplied.ts';
+import type { Labels } from '../../domain/objects/labels.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { orError } from '../../system/runtime/deadline.ts';
 import { withoutKeys } from '../objects/editing.ts';
@@ -54,13 +55,11 @@ export async function completeNamespace(
     signal,
   );
   if (!(applied instanceof KubeError)) return withNotes(applied, differenceNotes);
-  if (!TOLERATED_ERRORS.has(applied.code)) throw applied;
+  // After a concurrent write or a rejection, the namespace is used unchanged.
+  if (!['Conflict', 'Forbidden', 'Invalid'].includes(applied.code)) throw applied;
   const refusal = `lacks ${firstFew(names, MAX_LISTED_KEYS)}: ${applied.message}`;
   return withNotes(existing, [refusal, ...differenceNotes]);
 }
-
-/** After a concurrent write or a rejection, the namespace is used unchanged. */
-const TOLERATED_ERRORS: ReadonlySet<KubeError['code']> = new Set(['Conflict', 'Forbidden', 'Invalid']);
 
 function withNotes(existing: KubeObject, notes: readonly string[]): CompletedNamespace {
   if (notes.length === 0) return { existing };
@@ -71,11 +70,9 @@ function withNotes(existing: KubeObject, notes: readonly string[]): CompletedNam
 // Compares an existing namespace's labels and annotations with the source's. They matter because they control sidecar
 // injection, Pod Security and node selectors.
 
-type StringMap = Readonly<Record<string, string>>;
-
 export interface NamespaceDifference {
   /** Entries of the source namespace that the existing one lacks. */
-  readonly lacking: { readonly labels: StringMap; readonly annotations: StringMap };
+  readonly lacking: { readonly labels: Labels; readonly annotations: Labels };
   /** Keys that have a different value in the existing namespace. */
   readonly differing: readonly string[];
 }
@@ -125,7 +122,7 @@ export function namespaceDifference(captured: KubeObject, existing: KubeObject):
   };
 }
 
-function compared(wanted: StringMap | undefined, existing: StringMap = {}) {
+function compared(wanted: Labels | undefined, existing: Labels = {}) {
   const entries = Object.entries(withoutKeys(wanted, CLUSTER_SPECIFIC_KEYS) ?? {});
   return {
     lacking: Object.fromEntries(entries.filter(([name]) => existing[name] === undefined)),

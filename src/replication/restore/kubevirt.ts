@@ -52,7 +52,7 @@ export async function awaitImporter(
     const note = `has no data in the recovery point, so it is left to CDI, which imports it from the source of ${owner}`;
     return isImported ? { kind: 'applied', object: existing, note } : undefined;
   }
-  if (timers === undefined || timers.elapsed(owner) >= IMPORTER_TIMEOUT) return undefined;
+  if (timers === undefined || timers(owner) >= IMPORTER_TIMEOUT) return undefined;
   const cause = `waiting for CDI to create it for ${owner} in ${cluster.name}`;
   const remedy = 'Antipode creates it empty if that does not happen soon';
   return awaited(key, cause, remedy);

@@ -17,7 +17,7 @@ import { historyOf } from '../../domain/graph/gitops/helm-releases.ts';
 import { isHelmRecord } from '../../domain/graph/gitops/tracking.ts';
 import { tokenServiceAccountOf } from '../../domain/graph/selection/account-token.ts';
 import { grantOf } from '../../system/kube/confined-cluster.ts';
-import { KubeError } from '../../system/kube/errors.ts';
+import { KubeError, retryingOn } from '../../system/kube/errors.ts';
 import { findOne } from '../../system/kube/requests.ts';
 import { SERVICE_ACCOUNTS } from '../../system/kube/resource-types.ts';
 import { orError } from '../../system/runtime/deadline.ts';
@@ -45,14 +45,7 @@ export async function restoreObject(
   captured: KubeObject,
   signal: AbortSignal,
 ): Promise<ApplyOutcome> {
-  for (let attempt = 1; ; attempt += 1) {
-    try {
-      return await restoreOnce(replay, key, captured, signal);
-    } catch (error) {
-      const appeared = error instanceof KubeError && error.code === 'AlreadyExists';
-      if (!appeared || attempt === MAX_ATTEMPTS) throw error;
-    }
-  }
+  return retryingOn('AlreadyExists', MAX_ATTEMPTS, () => restoreOnce(replay, key, captured, signal));
 }
 
 /** @throws KubeError */
@@ -215,7 +208,7 @@ async function awaitOperator(item: ObjectRestore, signal: AbortSignal): Promise<
   const timeout = isOperated(live, point.object(ownerKey))
     ? ACTIVE_OPERATOR_TIMEOUT
     : OPERATOR_STATUS_TIMEOUT;
-  if (timers.elapsed(ownerKey) >= timeout) return undefined;
+  if (timers(ownerKey) >= timeout) return undefined;
   const cause = `waiting for the operator of ${ownerKey} to create it in ${cluster.name}`;
   const remedy = 'Antipode restores it if that does not happen soon';
   return awaited(key, cause, remedy);

@@ -4,7 +4,7 @@
  */
 
 import { fieldsAt, numberAt, pick, textAt } from '../../api/fields.ts';
-import type { KubeObject, OwnerReference } from '../../api/object.ts';
+import { annotated, type KubeObject, type OwnerReference, withMetadata } from '../../api/object.ts';
 import {
   DESIRED_DIGEST_ANNOTATION,
   RECOVERY_POINT_ANNOTATION,
@@ -65,9 +65,7 @@ export function prepare(
 /** Preserves a PVC's data annotations, which may be the only remaining record of its data in the target. */
 export function withDataNotes(object: KubeObject, existing: KubeObject): KubeObject {
   const notes = pick(existing.metadata.annotations, [DATA_ANNOTATION, NOT_MOVED_ANNOTATION]);
-  if (Object.keys(notes).length === 0) return object;
-  const annotations = { ...object.metadata.annotations, ...notes };
-  return { ...object, metadata: { ...object.metadata, annotations } };
+  return Object.keys(notes).length === 0 ? object : annotated(object, notes);
 }
 
 /** The Kubernetes limit on the total size of an object's annotations (apimachinery, TotalAnnotationSizeLimitB). */
@@ -92,12 +90,8 @@ function annotatedWith(
 
 /** @param object the complete object, as it will be written */
 export function withDesiredDigest(object: KubeObject): KubeObject {
-  const recorded = annotatedWith(
-    object.metadata.annotations,
-    DESIRED_DIGEST_ANNOTATION,
-    objectDigest(object),
-  );
-  return { ...object, metadata: { ...object.metadata, ...recorded } };
+  const { annotations } = object.metadata;
+  return withMetadata(object, annotatedWith(annotations, DESIRED_DIGEST_ANNOTATION, objectDigest(object)));
 }
 
 /**

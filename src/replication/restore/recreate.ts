@@ -3,7 +3,6 @@
  * `conflicts: Recreate`, deleted and recreated. It is deleted only if the target would accept the replacement, and
  * never if data would be lost or it has returned before. Nothing here waits: the caller retries until it is gone.
  */
-
 import { isDeepStrictEqual } from 'node:util';
 import { at } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';

@@ -78,7 +78,7 @@ async function restoreOne(replay: RestoreContext, key: string, signal: AbortSign
   if (outcome.kind !== 'applied') return outcome;
   await transferEarly({ found: outcome.object, captured }, replay, signal);
   await resumeIdleAutoscaler(replay, captured, outcome.object, signal);
-  replay.operatorTimers?.begin(key);
+  replay.operatorTimers?.(key);
   const object = await startIfManual(replay, key, outcome.object, signal);
   return adoptEarlier(replay, key, { ...outcome, object }, signal);
 }

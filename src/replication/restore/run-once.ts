@@ -8,7 +8,7 @@ import { mayAdopt } from '../../domain/graph/gitops/adoption.ts';
 import { isFinished } from '../../domain/graph/selection/omitted-objects.ts';
 import { kindOf } from '../../domain/objects/kinds.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
-import { KubeError, type KubeErrorCode } from '../../system/kube/errors.ts';
+import { isKubeError, KubeError } from '../../system/kube/errors.ts';
 import { JOBS } from '../../system/kube/resource-types.ts';
 import { withSecondAttempt } from '../../system/request-outcome.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';
@@ -58,7 +58,8 @@ export async function restoreFinishedJobs(
   const notes = await inParallel(jobs, PARALLEL, async (job) => {
     const restore = () => restoreFinished({ cluster, point, scenario }, job, signal);
     const problem = await withSecondAttempt(restore, signal).catch((error: unknown) => {
-      if (!(error instanceof KubeError) || !REFUSALS.has(error.code)) throw error;
+      // `Unavailable` is how the API server reports an admission webhook that has no backend yet.
+      if (!isKubeError(error, 'Forbidden', 'Invalid', 'NotFound', 'Unavailable')) throw error;
       return error.message;
     });
     return problem === undefined
@@ -67,9 +68,6 @@ export async function restoreFinishedJobs(
   });
   return notes.flat();
 }
-
-/** `Unavailable` is how the API server reports an admission webhook that has no backend yet. */
-const REFUSALS: ReadonlySet<KubeErrorCode> = new Set(['Forbidden', 'Invalid', 'NotFound', 'Unavailable']);
 
 /** @returns why the Job was left unfinished. @throws KubeError */
 async function restoreFinished(

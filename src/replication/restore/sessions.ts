@@ -21,8 +21,8 @@ interface Session {
   readonly target: Target;
   /** The objects that were deleted for recreation, by key. The note is reported once one has been recreated. */
   readonly recreating: Map<string, { readonly uid: string; readonly note: string }>;
-  /** Times the wait for operators in the target. */
-  readonly operatorTimers: OperatorTimers;
+  /** Times the wait for an operator in the target: how long ago it was first called with the key of its resource. */
+  readonly operatorTimers: (key: string) => Millis;
   /** Returns the data sources for PVCs. */
   claims(creator: PointOwner): PvcDataSources;
   readonly lists: SharedLists;
@@ -52,22 +52,10 @@ export function sessions(clock: Pick<Clock, 'tick'>): (point: OpenPoint, cluster
   };
 }
 
-/** Tracks how long custom resources have existed in the target, as observed by this process. */
-interface OperatorTimers {
-  /** Starts the timer for a key, unless it is already running. */
-  begin(key: string): void;
-  /** Returns the elapsed time. Starts the timer if necessary. */
-  elapsed(key: string): Millis;
-}
-
 /** Measures how long a restore has waited for operators in the target. */
-function createOperatorTimers(clock: Pick<Clock, 'tick'>): OperatorTimers {
+function createOperatorTimers(clock: Pick<Clock, 'tick'>): Session['operatorTimers'] {
   const startedAt = new Map<string, Tick>();
-  const since = (key: string): Tick => startedAt.getOrInsertComputed(key, () => clock.tick());
-  return {
-    begin: (key) => void since(key),
-    elapsed: (key) => between(since(key), clock.tick()),
-  };
+  return (key) => between(startedAt.getOrInsert(key, clock.tick()), clock.tick());
 }
 
 /** The context of one restore of one point. */

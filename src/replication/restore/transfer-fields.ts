@@ -8,7 +8,7 @@ import { memoize } from '../../domain/base/memoize.ts';
 import { workloadsOwnedBy } from '../../domain/data/operators/operator-managed.ts';
 import { kindOf } from '../../domain/objects/kinds.ts';
 import type { ResourceType } from '../../system/kube/cluster.ts';
-import { KubeError } from '../../system/kube/errors.ts';
+import { isKubeError, KubeError } from '../../system/kube/errors.ts';
 import { MAX_PARALLEL_REQUESTS } from '../../system/kube/requests.ts';
 import { withSecondAttempt } from '../../system/request-outcome.ts';
 import { orError } from '../../system/runtime/deadline.ts';
@@ -114,8 +114,7 @@ async function handOverOne(
       await cluster.mergePatch(type, live.metadata, { metadata: { resourceVersion, managedFields } }, signal);
       return;
     } catch (error) {
-      const isChanged = error instanceof KubeError && error.code === 'Conflict';
-      if (!isChanged || attempt === MAX_ATTEMPTS) throw error;
+      if (!isKubeError(error, 'Conflict') || attempt === MAX_ATTEMPTS) throw error;
     }
     live = await cluster.get(type, live.metadata, signal);
   }

@@ -11,7 +11,7 @@ import type { Grant } from '../../domain/records/access/grant.ts';
 import type { Cluster, FailedApi, ObjectList, ResourceType } from '../../system/kube/cluster.ts';
 import { grantOf } from '../../system/kube/confined-cluster.ts';
 import type { Key } from '../../system/kube/controller/reconciler.ts';
-import { KubeError } from '../../system/kube/errors.ts';
+import { isKubeError, KubeError } from '../../system/kube/errors.ts';
 import type { SizeBudget } from '../../system/memory/size-limits.ts';
 import { isRejection } from '../../system/request-outcome.ts';
 import { compactObject, withoutCopiedMarks } from '../objects/managed-fields.ts';
@@ -141,9 +141,6 @@ export async function directReader(
   };
 }
 
-export const isDenied = (error: unknown): error is KubeError =>
-  error instanceof KubeError && error.code === 'Forbidden';
-
 /**
  * Lists a kind in one namespace, or cluster-wide if `namespace` is undefined.
  * @param budget counts each object as it arrives, so that a list that is too large stops early
@@ -180,7 +177,7 @@ export const getFrom = (
 /** @throws KubeError 'Forbidden' only if a ready server denies the request */
 const retryIfDenied = <T>(cluster: Cluster, signal: AbortSignal, request: () => Promise<T>): Promise<T> =>
   request().catch(async (error: unknown) => {
-    if (!isDenied(error)) throw error;
+    if (!isKubeError(error, 'Forbidden')) throw error;
     await checkStarted(cluster, signal);
     return request();
   });
@@ -195,7 +192,7 @@ async function getOrList(
     const object = await cluster.get(type, key, signal);
     return object && compactSourceObject(object);
   } catch (error) {
-    if (!isDenied(error)) throw error;
+    if (!isKubeError(error, 'Forbidden')) throw error;
     const options = { ...listOptions(key.namespace), fieldSelector: `metadata.name=${key.name}` };
     const { items } = await cluster.list(type, options, signal).catch((second: unknown) => {
       // Report the original error, since get is the permission to grant. Some servers cannot select by name.

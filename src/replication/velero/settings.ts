@@ -3,7 +3,7 @@
  * objects that have these labels.
  */
 import type { KubeObject } from '../../api/object.ts';
-import { FIELD_MANAGER, SCENARIO_LABEL, scenarioLabel } from '../../api/ownership.ts';
+import { FIELD_MANAGER, LABEL_LIMIT, SCENARIO_LABEL, scenarioLabel } from '../../api/ownership.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { Clock } from '../../domain/base/time.ts';
 import type { Cluster, ScenarioClusters } from '../../system/kube/cluster.ts';
@@ -86,8 +86,6 @@ export const pointOfWave = (wave: string): string => wave.slice(0, -(HASH_LENGTH
 export const restoreFile = (restore: string, file: string): string =>
   `velero/restores/${restore}/restore-${restore}-${file}`;
 
-/** The maximum length of a Kubernetes label value. */
-const LABEL_LIMIT = 63;
 const LABEL_HASH_LENGTH = 6;
 
 /** Returns a name as Velero writes it into a label (pkg/label, GetValidName). */

@@ -4,7 +4,7 @@
  */
 
 import { textAt } from '../../api/fields.ts';
-import { isPresent, type KubeObject } from '../../api/object.ts';
+import { isPresent, type KubeObject, withMetadata } from '../../api/object.ts';
 import { boundedName, KEPT_LABEL, scenarioLabel } from '../../api/ownership.ts';
 import type { RetainedVolume } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { ROLE_LABEL } from '../../domain/data/cloudnative-pg/restarts.ts';
@@ -176,14 +176,11 @@ export async function replacedInstances(
   signal: AbortSignal,
 ): Promise<KubeObject[]> {
   const instances: KubeObject[] = [];
-  for (const { metadata, ...pvc } of pvcs) {
-    const volume = await replacedVolume(region, { ...pvc, metadata }, execution, signal);
+  for (const pvc of pvcs) {
+    const volume = await replacedVolume(region, pvc, execution, signal);
     const role = volume?.metadata.annotations?.[ROLE_ANNOTATION];
     if (role !== undefined)
-      instances.push({
-        ...pvc,
-        metadata: { ...metadata, labels: { ...metadata.labels, [ROLE_LABEL]: role } },
-      });
+      instances.push(withMetadata(pvc, { labels: { ...pvc.metadata.labels, [ROLE_LABEL]: role } }));
   }
   return instances;
 }

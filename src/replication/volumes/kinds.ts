@@ -4,6 +4,7 @@ import type { KubeObject } from '../../api/object.ts';
 import {
   boundedName,
   distinctName,
+  LABEL_LIMIT,
   PURPOSE_LABEL,
   RECOVERY_POINT_ANNOTATION,
   SCENARIO_LABEL,
@@ -63,7 +64,6 @@ export type Purpose =
   | 'staging';
 /** The recovery point's name, truncated to fit a label. Use it to select objects, not to tell points apart. */
 const POINT_LABEL = 'antipode.dev/volume-point';
-const LABEL_LIMIT = 63;
 
 export interface OwnerMetadata {
   readonly labels: Readonly<Record<string, string>>;

@@ -12,14 +12,15 @@ type ReceiverSecret =
   | { readonly kind: 'read'; readonly subject: string; readonly values: SecretValues }
   | { readonly kind: 'unreadable'; readonly message: string };
 
-/**
- * A scenario can reference only Secrets in its own namespace, where the operator needs explicit RBAC permission.
- * @returns a reader whose `namespace` is the scenario's, or undefined for the operator's
- */
-export function receiverSecrets(
-  objective: Pick<Cluster, 'get'>,
-  operatorNamespace: string,
-): (namespace: string | undefined, name: string, signal: AbortSignal) => Promise<ReceiverSecret> {
+/** @param namespace the scenario's namespace, or undefined for the operator's */
+export type ReadSecret = (
+  namespace: string | undefined,
+  name: string,
+  signal: AbortSignal,
+) => Promise<ReceiverSecret>;
+
+/** A scenario can reference only Secrets in its own namespace, where the operator needs explicit RBAC permission. */
+export function receiverSecrets(objective: Pick<Cluster, 'get'>, operatorNamespace: string): ReadSecret {
   return async (namespace = operatorNamespace, name, signal) => {
     const subject = `Secret ${namespace}/${name}`;
     const data = await orError(secretReader(objective, namespace)(name, signal), KubeError);
@@ -34,23 +35,7 @@ export function receiverSecrets(
   };
 }
 
+/** The key that signs webhook requests. */
+export const signingKeyIn = (values: SecretValues): string => values['key'] ?? '';
+
 export const KEY_FORMAT = 'its `key` must be whsec_ and 24 to 64 random bytes in base64';
-
-type SigningKey =
-  { readonly kind: 'read'; readonly key: string } | { readonly kind: 'unreadable'; readonly message: string };
-
-/** @param namespace the scenario's namespace, or undefined for the operator's */
-export type SigningKeys = (
-  namespace: string | undefined,
-  secretName: string,
-  signal: AbortSignal,
-) => Promise<SigningKey>;
-
-/** Reads the keys that sign webhook requests. */
-export function signingKeys(objective: Pick<Cluster, 'get'>, operatorNamespace: string): SigningKeys {
-  const read = receiverSecrets(objective, operatorNamespace);
-  return async (namespace, secretName, signal) => {
-    const secret = await read(namespace, secretName, signal);
-    return secret.kind === 'read' ? { kind: 'read', key: secret.values['key'] ?? '' } : secret;
-  };
-}

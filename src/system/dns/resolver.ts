@@ -8,6 +8,7 @@ import { classifyNetworkError } from '../../domain/base/network-errors.ts';
 import { bareHost } from '../../domain/base/proxy.ts';
 import { type Millis, seconds } from '../../domain/base/time.ts';
 import type { Answers, Resolution, ServerReply } from '../../domain/graph/dns/classify-answers.ts';
+import { scopedAbort } from '../runtime/deadline.ts';
 
 export interface ResolverOptions {
   /** DNS servers as `ip` or `ip:port`. Default: the system's servers. */
@@ -27,14 +28,9 @@ export async function withNewResolver<T>(
 ): Promise<T> {
   const resolver = new Resolver({ ...options, tries: 2 });
   if (servers !== undefined) resolver.setServers(servers);
-  const cancel = (): void => resolver.cancel();
-  signal.addEventListener('abort', cancel, { once: true });
-  try {
-    return await use(resolver);
-  } finally {
-    signal.removeEventListener('abort', cancel);
-    cancel();
-  }
+  using queries = scopedAbort(signal);
+  queries.signal.addEventListener('abort', () => resolver.cancel());
+  return await use(resolver);
 }
 
 /** Loopback names are never sent to DNS (RFC 6761). */

@@ -2,7 +2,6 @@
  * The interface to one Kubernetes cluster. It exposes no client types, so nothing outside `src/system/kube` depends on the
  * client library. Every call takes an AbortSignal, has its own deadline and throws {@link KubeError} on failure.
  */
-
 import type { KubeObject, ObjectRef } from '../../api/object.ts';
 import type { Instant, Millis } from '../../domain/base/time.ts';
 import type { Grant } from '../../domain/records/access/grant.ts';

@@ -52,6 +52,16 @@ export class KubeError extends Error {
   }
 }
 
+export const isKubeError = (error: unknown, ...codes: readonly KubeErrorCode[]): error is KubeError =>
+  error instanceof KubeError && codes.includes(error.code);
+
+/** Repeats `work` at once while it fails with `code`. @throws any other error, and that of the last attempt */
+export const retryingOn = <T>(code: KubeErrorCode, attempts: number, work: () => Promise<T>): Promise<T> =>
+  work().catch((error: unknown) => {
+    if (attempts <= 1 || !isKubeError(error, code)) throw error;
+    return retryingOn(code, attempts - 1, work);
+  });
+
 const UNREACHABLE: ReadonlySet<KubeErrorCode> = new Set([
   'Unreachable',
   'Unavailable',

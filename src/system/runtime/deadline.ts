@@ -2,10 +2,8 @@
  * Helpers for deadlines and cancellation. Signals are linked manually and unlinked when the work ends, because
  * `AbortSignal.any` on a process-lifetime signal would retain a reference for every call.
  */
-
 import { setMaxListeners } from 'node:events';
-import type { Clock, Millis } from '../../domain/base/time.ts';
-import { between, formatDuration, seconds } from '../../domain/base/time.ts';
+import { between, type Clock, formatDuration, type Millis, seconds } from '../../domain/base/time.ts';
 import { deferred } from './disposal.ts';
 
 /** The work did not finish before its deadline. */

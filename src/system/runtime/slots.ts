@@ -1,5 +1,4 @@
 /** Limits how much work runs at once under a key. Waiting work starts in the order of its deadlines. */
-
 import { onAbort } from './deadline.ts';
 import { deferred } from './disposal.ts';
 

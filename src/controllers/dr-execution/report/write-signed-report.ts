@@ -24,7 +24,7 @@ import { reportPage } from '../../../reporting/report/page/page.ts';
 import { signReport } from '../../../reporting/report/signed-report.ts';
 import type { Cluster, Principal } from '../../../system/kube/cluster.ts';
 import { done, type Reconcile } from '../../../system/kube/controller/reconciler.ts';
-import { KubeError } from '../../../system/kube/errors.ts';
+import { isKubeError, KubeError } from '../../../system/kube/errors.ts';
 import { CONFIG_MAPS } from '../../../system/kube/resource-types.ts';
 import { type Store, StoreError } from '../../../system/store/store.ts';
 import { applyConfigMap, ownerReference, resourceOf } from '../../resources.ts';
@@ -154,8 +154,7 @@ export async function publishReport(
     return { configMap: name };
   } catch (error) {
     // Expired credentials are renewed, so that error is retried too.
-    if (!(error instanceof KubeError) || (error.code !== 'Forbidden' && error.code !== 'Invalid'))
-      throw error;
+    if (!isKubeError(error, 'Forbidden', 'Invalid')) throw error;
     return { message: `the operator could not create ConfigMap ${namespace}/${name}: ${error.message}` };
   }
 }

@@ -4,7 +4,7 @@
  */
 
 import { type KubeObject, parseRefKey } from '../../../api/object.ts';
-import { groupOfKey, sizesOf } from '../../../replication/restore/absence-cache.ts';
+import { groupOfKey } from '../../../replication/restore/absence-cache.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { readsOnce } from '../../../system/kube/shared-read.ts';
 
@@ -28,7 +28,7 @@ export function createPassReader(target: Cluster, wanted: readonly string[]): Pa
       return listOnce(id, signal, (detached) => target.list(type, options, detached));
     },
   };
-  const sizes = sizesOf(wanted);
+  const groups = Map.groupBy(wanted, groupOfKey);
   return {
     cluster,
     object: async (key, signal) => {
@@ -37,7 +37,7 @@ export function createPassReader(target: Cluster, wanted: readonly string[]): Pa
       if (ref === undefined || type === undefined) return undefined;
       const { namespace, name } = ref;
       // A cluster-scoped list may contain many unrelated objects.
-      if (namespace === undefined || (sizes.get(groupOfKey(key)) ?? 0) < MIN_OBJECTS_TO_LIST)
+      if (namespace === undefined || (groups.get(groupOfKey(key))?.length ?? 0) < MIN_OBJECTS_TO_LIST)
         return target.get(type, ref, signal);
       const { items } = await cluster.list(type, { namespace }, signal);
       return items.find(({ metadata }) => metadata.name === name);

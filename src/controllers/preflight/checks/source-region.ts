@@ -15,7 +15,7 @@ import {
 import { unswitchedHostNotes } from '../../../domain/graph/dns/unswitched-hosts.ts';
 import { withoutKeptIps } from '../../../replication/restore/expected-changes.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
-import { KubeError } from '../../../system/kube/errors.ts';
+import { isKubeError } from '../../../system/kube/errors.ts';
 import { readIfAllowed } from '../../optional-read.ts';
 import { unmetDependencies } from '../../unmet-dependencies.ts';
 import type { Inputs, OpenedPoint } from '../inputs.ts';
@@ -75,8 +75,7 @@ async function readIssuer(cluster: Cluster, signal: AbortSignal): Promise<string
   try {
     return textAt(JSON.parse(await cluster.raw('/.well-known/openid-configuration', signal)), 'issuer');
   } catch (error) {
-    const isRefused = error instanceof KubeError && (error.code === 'Forbidden' || error.code === 'NotFound');
-    if (isRefused || error instanceof SyntaxError) return undefined;
+    if (isKubeError(error, 'Forbidden', 'NotFound') || error instanceof SyntaxError) return undefined;
     throw error;
   }
 }

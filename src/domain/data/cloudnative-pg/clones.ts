@@ -1,6 +1,6 @@
 /** Builds the CloudNativePG Clusters that are cloned from another: replicas, staging Clusters and DR test clones. Pure. */
 import { arrayAt, type Fields, fieldsAt, isFields, omit, parseJson, textAt } from '../../../api/fields.ts';
-import type { KubeObject } from '../../../api/object.ts';
+import { annotated, type KubeObject } from '../../../api/object.ts';
 import { FENCE_EXEMPT_LABEL, REPLICATOR_LABEL } from '../../../api/v1alpha1/dr-scenario-replicators.ts';
 import { addressPeer } from '../../objects/address-peer.ts';
 import { CLUSTER_LABEL, hasInstance, selfOf, sourceEntryOf } from './cluster.ts';
@@ -77,12 +77,8 @@ export function asNewReplica(cluster: KubeObject, archiveName: string): KubeObje
     },
   };
   const bootstrap = replacedBootstrap(cluster) ?? fieldsAt(cluster, 'spec', 'bootstrap') ?? {};
-  const annotations = {
-    ...cluster.metadata.annotations,
-    [BOOTSTRAP_ANNOTATION]: JSON.stringify(bootstrap),
-    ...(hasArchive(cluster) && { [ARCHIVE_ANNOTATION]: archiveName }),
-  };
-  return { ...cluster, metadata: { ...cluster.metadata, annotations }, spec };
+  const archive = hasArchive(cluster) && { [ARCHIVE_ANNOTATION]: archiveName };
+  return annotated({ ...cluster, spec }, { [BOOTSTRAP_ANNOTATION]: JSON.stringify(bootstrap), ...archive });
 }
 
 /**
@@ -154,8 +150,7 @@ export function clonedFromStaging(replica: KubeObject, staging: KubeObject): Kub
     externalClusters: [...others, entry],
     bootstrap: { pg_basebackup: { source: STAGING_MEMBER, ...application(replica) } },
   };
-  const annotations = { ...replica.metadata.annotations, [STAGED_BY_ANNOTATION]: uid };
-  return { ...replica, metadata: { ...replica.metadata, annotations }, spec };
+  return annotated({ ...replica, spec }, { [STAGED_BY_ANNOTATION]: uid });
 }
 
 /** Lets only the clone's own Pods reach the replica and the API server, and the CloudNativePG operator reach them. */

@@ -1,11 +1,10 @@
 /** Spreads the daily read of every file over the copies of the day, so that none of them misses the RPO. Pure. */
 
-import { elapsed, fromRfc3339, type Instant, type Millis, minutes, toRfc3339 } from '../../base/time.ts';
+import { DAY, elapsed, fromRfc3339, type Instant, type Millis, toRfc3339 } from '../../base/time.ts';
 import type { ResticCopy } from '../../objects/point-format/point.ts';
 import { isAhead } from '../points/point-age.ts';
 import type { Sweep } from './task.ts';
 
-const DAY = minutes(24 * 60);
 /** A smaller share is not worth the extra runs of restic. */
 const STEP_BYTES = 256 * 2 ** 20;
 

@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import type { VolumesSpec } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import {
+  DAY,
   elapsed,
   type Instant,
   instant,
@@ -13,7 +14,6 @@ import {
 import { isAhead } from '../points/point-age.ts';
 import type { Slice } from './task.ts';
 
-const DAY = minutes(24 * 60);
 const SLICE_BYTES = 2 ** 30;
 /** restic divides a repository into at most 256 parts. */
 const MAX_SLICES = 128;

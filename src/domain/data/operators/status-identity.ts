@@ -4,7 +4,7 @@
  * This decides which status fields are such an identity, and when a restore writes them. Pure.
  */
 import { at, type Fields, fieldsAt } from '../../../api/fields.ts';
-import type { KubeObject } from '../../../api/object.ts';
+import { annotated, type KubeObject } from '../../../api/object.ts';
 import { IDENTITY_PENDING_ANNOTATION } from '../../../api/ownership.ts';
 import { STATUS_IDENTITIES } from '../../graph/operators/state.ts';
 import { isOfUnknownOperator } from '../../graph/operators.ts';
@@ -58,8 +58,7 @@ const PAUSED = 'paused';
  */
 export function withPendingIdentity(wanted: KubeObject, restored: Restored): KubeObject {
   if (isStandby(wanted) || !lacksIdentity(restored)) return wanted;
-  const annotations = { ...wanted.metadata.annotations, ...pausingAnnotations(wanted) };
-  return { ...wanted, metadata: { ...wanted.metadata, annotations } };
+  return annotated(wanted, pausingAnnotations(wanted));
 }
 
 /**

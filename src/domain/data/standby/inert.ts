@@ -14,7 +14,7 @@ import {
   omit,
   textAt,
 } from '../../../api/fields.ts';
-import type { KubeObject } from '../../../api/object.ts';
+import { annotated, type KubeObject } from '../../../api/object.ts';
 import { formatPointer, type Pointer, parsePointer, valueAt } from '../../base/json-pointer.ts';
 import {
   type Setting,
@@ -54,8 +54,7 @@ function withSettings(object: KubeObject, settings: readonly Setting[]): Inert {
     changes.push(was === undefined ? { field: formatPointer(path) } : { field: formatPointer(path), was });
     current = withField(current, path, value);
   }
-  const annotations = { ...current.metadata.annotations, ...standbyAnnotation(changes) };
-  return { kind: 'inert', object: { ...current, metadata: { ...current.metadata, annotations } }, changes };
+  return { kind: 'inert', object: annotated(current, standbyAnnotation(changes)), changes };
 }
 
 /** Undoes `inert`. An object that is not a standby is returned unchanged. */

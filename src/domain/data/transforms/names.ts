@@ -1,7 +1,7 @@
 /** The transforms that replace one name by another: classes, images, and values of node labels. */
 
 import { arrayAt, isFields } from '../../../api/fields.ts';
-import type { KubeObject } from '../../../api/object.ts';
+import { type KubeObject, withMetadata } from '../../../api/object.ts';
 import { memoize } from '../../base/memoize.ts';
 import type { Path } from '../../objects/field-path.ts';
 import { isCustomResource, kindOf } from '../../objects/kinds.ts';
@@ -120,8 +120,7 @@ function volumeLabels(object: KubeObject, mapping: LabelMapping, report: Report)
     return [[name, to] as const];
   });
   if (changed.length === 0) return object;
-  const { metadata } = object;
-  return { ...object, metadata: { ...metadata, labels: { ...labels, ...Object.fromEntries(changed) } } };
+  return withMetadata(object, { labels: { ...labels, ...Object.fromEntries(changed) } });
 }
 
 /**

@@ -4,7 +4,7 @@
  * schemas) is skipped.
  */
 import { type Fields, isFields } from '../../../api/fields.ts';
-import type { KubeObject } from '../../../api/object.ts';
+import { annotated, type KubeObject } from '../../../api/object.ts';
 import type { Path } from '../../objects/field-path.ts';
 import { kindOf } from '../../objects/kinds.ts';
 
@@ -100,8 +100,7 @@ export function withAnnotation(
   const changed = value === undefined ? undefined : change(value);
   if (value === undefined || changed === undefined || changed === value) return object;
   report(['metadata', 'annotations', name], value, changed);
-  const annotations = { ...object.metadata.annotations, [name]: changed };
-  return { ...object, metadata: { ...object.metadata, annotations } };
+  return annotated(object, { [name]: changed });
 }
 
 /**

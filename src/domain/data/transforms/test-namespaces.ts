@@ -2,18 +2,17 @@
  * Names the namespaces of a DR test, and provides the identity that labels its objects so that they are never
  * mistaken for the scenario's. Pure.
  */
-import { boundedName } from '../../../api/ownership.ts';
+import { boundedName, LABEL_LIMIT } from '../../../api/ownership.ts';
 import { type DrTest, fullDrTestNamespace } from '../../records/scenario/test-namespace.ts';
 import type { Mapping } from './names.ts';
 
-const NAME_LIMIT = 63;
 const ID_LENGTH = 8;
 
 export const drTestId = (uid: string): string => uid.slice(0, ID_LENGTH);
 
 /** Returns a deterministic name such as `drill-0a1b2c3d-shop`. */
 export const drTestNamespace = (id: string, namespace: string): string =>
-  boundedName(fullDrTestNamespace(id, namespace), NAME_LIMIT);
+  boundedName(fullDrTestNamespace(id, namespace), LABEL_LIMIT);
 
 /** Maps source namespaces to those of the DR test. */
 export const namespacesOf = ({ id, namespaces }: Pick<DrTest, 'id' | 'namespaces'>): Mapping =>

@@ -4,6 +4,7 @@ import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-
 import { firstFew } from '../../base/first-few.ts';
 import { fnv1a } from '../../base/fnv1a.ts';
 import {
+  DAY,
   elapsed,
   formatDuration,
   fromRfc3339,
@@ -20,7 +21,6 @@ import { testInterval } from '../../records/scenario/defaults.ts';
 import { type TestView, testsOf } from './results.ts';
 
 const HOUR = minutes(60);
-const DAY = minutes(24 * 60);
 
 export type TestSchedule =
   /** `why` is set unless the user has turned the schedule off. */

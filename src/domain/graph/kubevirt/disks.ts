@@ -3,7 +3,7 @@
  * its PVC, and accepts an existing one whose `populatedFor` names it. Both objects always have the same name. Pure.
  */
 import { arrayAt, fieldsAt, textAt } from '../../../api/fields.ts';
-import type { KubeObject } from '../../../api/object.ts';
+import { annotated, type KubeObject } from '../../../api/object.ts';
 import { CDI_GROUP, controllerNamed, DATA_VOLUME, siblingKey, VM } from '../../objects/kubevirt/kinds.ts';
 
 export const PRE_POPULATED = 'cdi.kubevirt.io/storage.prePopulated';
@@ -13,13 +13,8 @@ const IMPORT_PHASE = 'cdi.kubevirt.io/storage.pod.phase';
 export const hasAnnotation = (object: KubeObject | undefined, name: string): boolean =>
   object?.metadata.annotations?.[name] !== undefined;
 
-const marked = (object: KubeObject, annotation: string): KubeObject => ({
-  ...object,
-  metadata: {
-    ...object.metadata,
-    annotations: { ...object.metadata.annotations, [annotation]: object.metadata.name },
-  },
-});
+const marked = (object: KubeObject, annotation: string): KubeObject =>
+  annotated(object, { [annotation]: object.metadata.name });
 
 export const asPrePopulated = (dataVolume: KubeObject): KubeObject => marked(dataVolume, PRE_POPULATED);
 

@@ -9,6 +9,11 @@ import { describeType, Failure, isList, isNumber, stepsFor } from './values.ts';
 
 type CelFunction = (meter: Meter, args: readonly unknown[]) => unknown;
 
+/** The worst case compares the whole substring at every position of the string. */
+const searchCost = (text: string, part: string): number => stepsFor(text.length * (part.length + 1));
+/** Inspecting every character is slower than copying. */
+const scanCost = (text: string): number => 2 * stepsFor(text.length);
+
 /** Keyed by `name/arity`. The receiver counts as an argument. */
 export const FUNCTIONS: ReadonlyMap<string, CelFunction> = new Map([
   ['size/1', (meter, [value]) => size(value, meter)],
@@ -17,12 +22,12 @@ export const FUNCTIONS: ReadonlyMap<string, CelFunction> = new Map([
   ['int/1', (_meter, [value]) => asInt(value)],
   ['startsWith/2', stringFunction((text, part) => text.startsWith(part))],
   ['endsWith/2', stringFunction((text, part) => text.endsWith(part))],
-  ['contains/2', searchFunction((text, part) => text.includes(part))],
-  ['indexOf/2', searchFunction((text, part) => BigInt(text.indexOf(part)))],
-  ['lastIndexOf/2', searchFunction((text, part) => BigInt(text.lastIndexOf(part)))],
-  ['split/2', searchFunction(split)],
-  ['lowerAscii/1', stringFunction((text) => flipCase(text, 'A', 'Z'), 2)],
-  ['upperAscii/1', stringFunction((text) => flipCase(text, 'a', 'z'), 2)],
+  ['contains/2', stringFunction((text, part) => text.includes(part), searchCost)],
+  ['indexOf/2', stringFunction((text, part) => BigInt(text.indexOf(part)), searchCost)],
+  ['lastIndexOf/2', stringFunction((text, part) => BigInt(text.lastIndexOf(part)), searchCost)],
+  ['split/2', stringFunction(split, searchCost)],
+  ['lowerAscii/1', stringFunction((text) => flipCase(text, 'A', 'Z'), scanCost)],
+  ['upperAscii/1', stringFunction((text) => flipCase(text, 'a', 'z'), scanCost)],
   ['trim/1', stringFunction((text) => text.trim())],
   ['substring/2', (meter, [text, start]) => substring(meter, text, start)],
   ['substring/3', (meter, [text, start, end]) => substring(meter, text, start, end)],
@@ -33,25 +38,15 @@ export const FUNCTIONS: ReadonlyMap<string, CelFunction> = new Map([
 const wrongArguments = (args: readonly unknown[]): Failure =>
   new Failure(`a function does not accept ${args.map(describeType).join(' and ')}`);
 
-/**
- * Wraps a string function that runs in linear time.
- * @param effort its cost relative to copying the string
- */
-function stringFunction(work: (text: string, part: string) => unknown, effort = 1): CelFunction {
+/** @param cost in steps. Default: that of copying the string */
+function stringFunction(
+  work: (text: string, part: string, meter: Meter) => unknown,
+  cost = (text: string, _part: string): number => stepsFor(text.length),
+): CelFunction {
   return (meter, args) => {
     const [text, part = ''] = args;
     if (typeof text !== 'string' || typeof part !== 'string') return wrongArguments(args);
-    meter.spend(effort * stepsFor(text.length));
-    return work(text, part);
-  };
-}
-
-/** Wraps a substring search. The worst case compares the whole substring at every position of the string. */
-function searchFunction(work: (text: string, part: string, meter: Meter) => unknown): CelFunction {
-  return (meter, args) => {
-    const [text, part] = args;
-    if (typeof text !== 'string' || typeof part !== 'string') return wrongArguments(args);
-    meter.spend(stepsFor(text.length * (part.length + 1)));
+    meter.spend(cost(text, part));
     return work(text, part, meter);
   };
 }
@@ -95,8 +90,7 @@ function flipCase(text: string, first: string, last: string): string {
 function size(value: unknown, meter: Meter): unknown {
   if (isList(value)) return BigInt(value.length);
   if (typeof value === 'string') {
-    // Counting inspects every character, which is slower than copying.
-    meter.spend(2 * stepsFor(value.length));
+    meter.spend(scanCost(value));
     return BigInt(codePointsOf(value));
   }
   if (!isFields(value)) return wrongArguments([value]);

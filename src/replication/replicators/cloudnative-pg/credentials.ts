@@ -1,5 +1,4 @@
 /** Copies the Secrets and ConfigMaps that a cloned Cluster needs, and keeps them current. */
-
 import { isDeepStrictEqual } from 'node:util';
 import { type Fields, fieldsAt, mapFields, textAt } from '../../../api/fields.ts';
 import type { KubeObject, ObjectMeta, ObjectRef } from '../../../api/object.ts';

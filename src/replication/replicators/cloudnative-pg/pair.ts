@@ -1,7 +1,7 @@
 /** Creates the replica of a Cluster, and keeps its link, credentials and settings current. */
 import { isDeepStrictEqual } from 'node:util';
 import { arrayAt, at, fieldsAt, omit, pick, textAt } from '../../../api/fields.ts';
-import type { KubeObject } from '../../../api/object.ts';
+import { annotated, type KubeObject } from '../../../api/object.ts';
 import { FIELD_MANAGER, SCENARIO_LABEL, scenarioLabel } from '../../../api/ownership.ts';
 import { type CloudNativePGSpec, REPLICATOR_LABEL } from '../../../api/v1alpha1/dr-scenario-replicators.ts';
 import type { Instant } from '../../../domain/base/time.ts';
@@ -73,9 +73,8 @@ export async function createReplica(
 
 /** @param linked a manifest that names the primary as its source */
 export function newReplica(linked: KubeObject, { to, subject }: Pair, now: Instant): KubeObject {
-  const annotations = { ...linked.metadata.annotations, [EPOCH_ANNOTATION]: String(subject.epoch) };
   const archiveName = `${to.name}-${to.region}-${subject.epoch}-${Math.floor(now / 1000)}`;
-  return asNewReplica({ ...linked, metadata: { ...linked.metadata, annotations } }, archiveName);
+  return asNewReplica(annotated(linked, { [EPOCH_ANNOTATION]: String(subject.epoch) }), archiveName);
 }
 
 /** A clone must have the primary's major version. @returns why a transform failed, if so */

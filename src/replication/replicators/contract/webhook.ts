@@ -2,7 +2,7 @@
 import type { WebhookSpec } from '../../../api/v1alpha1/dr-scenario-replicators.ts';
 import { formatDuration, laterBy, seconds, toRfc3339 } from '../../../domain/base/time.ts';
 import { isReceiverUrlAllowed } from '../../../domain/records/access/receivers.ts';
-import { KEY_FORMAT } from '../../../reporting/notify/receiver-secrets.ts';
+import { KEY_FORMAT, signingKeyIn } from '../../../reporting/notify/receiver-secrets.ts';
 import { webhookHeaders } from '../../../reporting/notify/sign.ts';
 import { explainFailure } from '../../../system/probes/failure.ts';
 import { DeadlineExceededError, withinDeadline } from '../../../system/runtime/deadline.ts';
@@ -33,7 +33,7 @@ export function webhookTransport(
       if (secret?.kind === 'unreadable') return error(secret.message);
       const askedAt = clock.now();
       const body = JSON.stringify({ ...call, deadline: toRfc3339(laterBy(askedAt, TIMEOUT)) });
-      const signed = webhookHeaders(secret?.key, call.id, body, askedAt);
+      const signed = webhookHeaders(secret && signingKeyIn(secret.values), call.id, body, askedAt);
       if (signed === undefined) return error(`Secret ${secretName} has no signing key: ${KEY_FORMAT}`);
       const headers = { 'user-agent': 'antipode', 'content-type': 'application/json', ...signed };
       try {

@@ -5,16 +5,13 @@
 
 import { arrayAt, fieldsAt, isFields, omit, pick, textAt } from '../../../api/fields.ts';
 import type { KubeObject, ObjectRef } from '../../../api/object.ts';
-import { boundedName } from '../../../api/ownership.ts';
+import { boundedName, LABEL_LIMIT } from '../../../api/ownership.ts';
 import { memberVolumes } from '../../../domain/data/workloads/joint-start.ts';
 import { PRIORITY, RUNTIME } from '../../../domain/executions/feasibility/feasibility-classes.ts';
 import { isCustomResource } from '../../../domain/objects/kinds.ts';
 import { labelsAt } from '../../../domain/objects/labels.ts';
 import { podTemplatesOf } from '../../../domain/objects/pod-template.ts';
 import type { PodGroup } from '../../../domain/objects/point-format/pod-record.ts';
-
-/** The maximum length of an object name that is also used as a label. */
-const MAX_NAME_LENGTH = 63;
 
 type PodContent = Pick<PodGroup, 'namespace' | 'labels' | 'annotations' | 'spec'>;
 
@@ -36,7 +33,7 @@ export const podFor = (
   apiVersion: 'v1',
   kind: 'Pod',
   metadata: {
-    name: boundedName(`${owner.metadata.name}-rehearsal`, MAX_NAME_LENGTH),
+    name: boundedName(`${owner.metadata.name}-rehearsal`, LABEL_LIMIT),
     namespace,
     labels,
     annotations,

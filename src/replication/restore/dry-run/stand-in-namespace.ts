@@ -1,7 +1,7 @@
 /** Creates and deletes stand-ins: empty namespaces with the rules that another namespace will have after a restore. */
 import { fieldsAt } from '../../../api/fields.ts';
 import { isPresent, type KubeObject } from '../../../api/object.ts';
-import { distinctName } from '../../../api/ownership.ts';
+import { distinctName, LABEL_LIMIT } from '../../../api/ownership.ts';
 import { type Clock, elapsed, fromRfc3339, millis, minutes, seconds } from '../../../domain/base/time.ts';
 import { STAND_IN_LABEL } from '../../../domain/objects/own-names.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
@@ -18,12 +18,11 @@ const MAX_POLLS = seconds(5) / POLL_INTERVAL;
 /** A dry run that takes longer creates another stand-in. */
 const MAX_AGE = minutes(4);
 
-const MAX_NAME_LENGTH = 63;
 const RULES_ANNOTATION = 'antipode.dev/stand-in-rules';
 
 /** The name ends with a hash of the label, so that labelling another namespace does not get it deleted. */
 export const isStandIn = ({ metadata: { name, labels } }: KubeObject): boolean =>
-  name.endsWith(distinctName('', [labels?.[STAND_IN_LABEL] ?? ''], MAX_NAME_LENGTH));
+  name.endsWith(distinctName('', [labels?.[STAND_IN_LABEL] ?? ''], LABEL_LIMIT));
 
 /** Copies an object into a stand-in. @throws KubeError */
 export async function copyInto(cluster: Cluster, namespace: string, object: KubeObject, signal: AbortSignal) {
@@ -48,8 +47,8 @@ export async function openStandIn(
 ): Promise<string | { readonly problem: string }> {
   const { labels, annotations = {} } = metadataOf(namespace);
   for (const slot of SLOTS) {
-    const label = distinctName(slot, [namespace.metadata.name], MAX_NAME_LENGTH);
-    const name = distinctName(`${namespace.metadata.name}-dry-run`, [label], MAX_NAME_LENGTH);
+    const label = distinctName(slot, [namespace.metadata.name], LABEL_LIMIT);
+    const name = distinctName(`${namespace.metadata.name}-dry-run`, [label], LABEL_LIMIT);
     const metadata = {
       name,
       labels: { ...labels, [STAND_IN_LABEL]: label },

@@ -1,5 +1,5 @@
 /** Computes the desired standby objects for a point, and compares them with those in the recovery cluster. Pure. */
-import type { KubeObject } from '../../../api/object.ts';
+import { annotated, type KubeObject } from '../../../api/object.ts';
 import { owningCustomResource } from '../../../domain/data/operators/operator-managed.ts';
 import { isStandby } from '../../../domain/data/standby/annotation.ts';
 import { differences } from '../../../domain/data/standby/differences.ts';
@@ -47,13 +47,8 @@ export function desiredStandby(point: TransformedPoint): DesiredStandby {
   return { objects, heldBack, failed };
 }
 
-function withDigest(object: KubeObject): KubeObject {
-  const annotations = {
-    ...object.metadata.annotations,
-    [STANDBY_DIGEST_ANNOTATION]: objectDigest(object),
-  };
-  return { ...object, metadata: { ...object.metadata, annotations } };
-}
+const withDigest = (object: KubeObject): KubeObject =>
+  annotated(object, { [STANDBY_DIGEST_ANNOTATION]: objectDigest(object) });
 
 /** Wraps the desired objects in an OpenPoint, so that the normal restore code can write them. */
 export function standbyPoint(

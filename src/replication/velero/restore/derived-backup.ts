@@ -5,7 +5,7 @@
  */
 import { gzipSync } from 'node:zlib';
 import { fieldsAt, textAt } from '../../../api/fields.ts';
-import { groupOf, type KubeObject } from '../../../api/object.ts';
+import { groupOf, type KubeObject, withMetadata } from '../../../api/object.ts';
 import { isRestoredByVelero } from '../../../domain/data/volumes/methods.ts';
 import type { PointManifest } from '../../../domain/objects/point-format/point.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
@@ -101,9 +101,7 @@ async function selectObjects(
 
 /** Keeps managedFields, so that Velero restores the original field managers. */
 function withManagedFields(object: KubeObject, { metadata: { managedFields } }: KubeObject): KubeObject {
-  return managedFields === undefined
-    ? object
-    : { ...object, metadata: { ...object.metadata, managedFields } };
+  return managedFields === undefined ? object : withMetadata(object, { managedFields });
 }
 
 /** Copies Velero's volume and operation metadata. It covers more than the selected objects, which is harmless. */

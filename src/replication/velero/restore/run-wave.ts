@@ -2,7 +2,6 @@
  * Runs one wave: a Velero Restore of the selected objects of a point that are missing from the target. Returns
  * Velero's result for each object.
  */
-
 import { groupOf, isPresent, type KubeObject, parseRefKey } from '../../../api/object.ts';
 import { millis, minutes, toRfc3339 } from '../../../domain/base/time.ts';
 import { awaitsDataMover } from '../../../domain/data/volumes/pvc-data-state.ts';

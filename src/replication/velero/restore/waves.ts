@@ -2,7 +2,6 @@
  * Batches concurrent restore requests into waves. Velero runs one Restore at a time and each takes seconds, so units
  * that start together share a Restore, and requests that arrive in the meantime go into the next.
  */
-
 import { type Clock, millis } from '../../../domain/base/time.ts';
 import { deferred } from '../../../system/runtime/disposal.ts';
 

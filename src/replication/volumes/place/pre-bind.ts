@@ -4,7 +4,7 @@
  */
 import { type Fields, fieldsAt, omit, pick, textAt } from '../../../api/fields.ts';
 import { type KubeObject, refKey } from '../../../api/object.ts';
-import { boundedName, distinctName } from '../../../api/ownership.ts';
+import { boundedName, distinctName, LABEL_LIMIT } from '../../../api/ownership.ts';
 import { parseQuantity } from '../../../domain/base/quantity.ts';
 import { requestedBytes } from '../../../domain/data/mover/staging-size.ts';
 import { withoutInitAnnotations } from '../../../domain/data/volumes/init-annotations.ts';
@@ -22,7 +22,6 @@ import type { PreparedPvc } from '../methods/method.ts';
 import { volumeOfClaim } from '../persistent-volumes.ts';
 
 const NAME_LIMIT = 253;
-const LABEL_LIMIT = 63;
 
 export const withSpec = (pvc: KubeObject, fields: Fields): KubeObject => ({
   ...pvc,

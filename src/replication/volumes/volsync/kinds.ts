@@ -1,15 +1,13 @@
 /** The names of our VolSync objects, and a check that both regions allow us to use them. */
 
 import type { KubeObject } from '../../../api/object.ts';
-import { boundedName } from '../../../api/ownership.ts';
+import { boundedName, LABEL_LIMIT } from '../../../api/ownership.ts';
 import { millis } from '../../../domain/base/time.ts';
 import { VOLSYNC_API } from '../../../domain/objects/kinds.ts';
 import { REPLICATION_DESTINATION, REPLICATION_SOURCE } from '../../../domain/objects/method-kinds.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { isServedNow, typeOf } from '../../../system/kube/requests.ts';
 import { DRY_RUN_NAME, mayCreate } from '../kinds.ts';
-
-const NAME_LIMIT = 63;
 
 export interface Key {
   readonly namespace: string;
@@ -19,7 +17,7 @@ export interface Key {
 /** Returns the key of a PVC's ReplicationSource. Its ReplicationDestination has the same name. */
 export const replicationSourceKey = ({ metadata: { namespace = '', name } }: KubeObject): Key => ({
   namespace,
-  name: boundedName(`antipode-${name}`, NAME_LIMIT),
+  name: boundedName(`antipode-${name}`, LABEL_LIMIT),
 });
 
 /**

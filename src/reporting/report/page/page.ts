@@ -3,7 +3,6 @@
  * the result, the data loss and the duration come first. The page loads
  * no resources, runs no scripts and escapes all user text.
  */
-
 import { createHash } from 'node:crypto';
 import { isFields } from '../../../api/fields.ts';
 import { stepKind } from '../../../api/v1alpha1/dr-execution.ts';

@@ -5,7 +5,7 @@
 import { arrayAt, type Fields, numberAt, parseJson, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import type { ListOptions, ObjectList, ResourceType } from '../cluster.ts';
-import { KubeError } from '../errors.ts';
+import { retryingOn } from '../errors.ts';
 import { type ApiRequest, getRequest } from './api-request.ts';
 import { malformed } from './status-error.ts';
 import type { Transport } from './transport.ts';
@@ -31,15 +31,8 @@ export async function listAll(
   options: Listing,
   signal: AbortSignal,
 ): Promise<ObjectList> {
-  for (let restarts = 0; ; restarts += 1) {
-    try {
-      return await listOnce(transport, type, options, signal);
-    } catch (error) {
-      // All pages share one resourceVersion. If it is compacted mid-list, only a new list is consistent.
-      const expired = error instanceof KubeError && error.code === 'Gone';
-      if (!expired || restarts >= MAX_LIST_RESTARTS) throw error;
-    }
-  }
+  // All pages share one resourceVersion. If it is compacted mid-list, only a new list is consistent.
+  return retryingOn('Gone', 1 + MAX_LIST_RESTARTS, () => listOnce(transport, type, options, signal));
 }
 
 async function listOnce(

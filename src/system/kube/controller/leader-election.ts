@@ -6,7 +6,6 @@
  * A deposed leader always stops in time: it counts from before it sent its last successful renewal, while the others
  * count from after they observed it, and it stops `leaseDuration - renewDeadline` before they may take over.
  */
-
 import {
   type Clock,
   elapsed,

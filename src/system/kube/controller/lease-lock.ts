@@ -1,5 +1,4 @@
 /** Stores the leader election record in a coordination.k8s.io Lease. */
-
 import { numberAt, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import {

@@ -1,5 +1,4 @@
 /** Obtains a region's token from the kubelet's projected file, or from a cloud. Each SDK is loaded on first use. */
-
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { STSClientConfig } from '@aws-sdk/client-sts';

@@ -1,8 +1,7 @@
 /** Finds the longest time between two runs of a Velero Schedule, which is the RPO that it gives. Pure. */
 import { Cron } from 'croner';
-import { type Millis, millis, minutes, parseDuration } from '../../../base/time.ts';
+import { DAY, type Millis, millis, parseDuration } from '../../../base/time.ts';
 
-const DAY = minutes(24 * 60);
 /** Enough for every minute of a day, and for the days up to a leap day. */
 const SAMPLED_RUNS = 24 * 60;
 /** Velero accepts a step after a single number, as in `20/2`. */

@@ -1,14 +1,13 @@
 /** Translates Velero's Schedules into a policy's namespaces, tiers and retention. Pure. */
 import { at, type Fields, fieldsAt, textAt, textsAt } from '../../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../../api/object.ts';
-import { formatDuration, millis, minutes, parseDuration } from '../../../base/time.ts';
+import { DAY, formatDuration, millis, minutes, parseDuration } from '../../../base/time.ts';
 import { covers } from '../../../records/access/grant.ts';
 import { longestInterval } from './cron.ts';
 
 /** `template` is the spec of its Backups. */
 export type Schedule = { readonly interval: number; readonly template: Fields };
 
-const DAY = minutes(24 * 60);
 /** A policy has at most 16 tiers, and one is for all other namespaces. */
 const MAX_NAMED_TIERS = 15;
 
