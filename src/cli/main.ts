@@ -39,8 +39,9 @@ async function createPrivateFile(
   path: string,
   content: string | AsyncIterable<Uint8Array>,
 ): Promise<string | undefined> {
-  const file = await open(path, 'wx', 0o600).catch(describeError);
-  if (typeof file === 'string') return file;
+  const opened = await open(path, 'wx', 0o600).catch(describeError);
+  if (typeof opened === 'string') return opened;
+  await using file = opened;
   try {
     await writeFile(file, content);
     await file.sync();
@@ -48,8 +49,6 @@ async function createPrivateFile(
   } catch (error) {
     await rm(path, { force: true });
     return describeError(error);
-  } finally {
-    await file.close();
   }
 }
 

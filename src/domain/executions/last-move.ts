@@ -6,8 +6,7 @@
 import type { DRExecutionStatus } from '../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { Placement } from '../../api/v1alpha1/placement.ts';
-import type { Instant } from '../base/time.ts';
-import { fromRfc3339, laterBy, parseDuration, toRfc3339 } from '../base/time.ts';
+import { fromRfc3339, type Instant, laterBy, parseDuration, toRfc3339 } from '../base/time.ts';
 import { hasEnded } from '../records/journal/ended.ts';
 import { isMoveOf } from '../records/journal/plan-kind.ts';
 import { isServing } from '../records/journal/serving.ts';

@@ -15,9 +15,8 @@ export interface Setting {
   readonly value?: unknown;
 }
 
-/** Annotations with side effects on any kind. An entry that ends in `/` matches every annotation with that prefix. */
-const SIDE_EFFECT_ANNOTATIONS: readonly string[] = [
-  ...EXTERNAL_DNS_PREFIXES,
+/** The annotations that make a class the default of its cluster. */
+export const DEFAULT_ANNOTATIONS: readonly string[] = [
   'groupsnapshot.storage.kubernetes.io/is-default-class',
   'ingressclass.kubernetes.io/is-default-class',
   'snapshot.storage.kubernetes.io/is-default-class',
@@ -52,10 +51,9 @@ export function withoutExternalAddress(object: KubeObject): readonly Setting[] {
 
 export function sideEffectAnnotations({ metadata }: KubeObject): readonly Setting[] {
   return Object.keys(metadata.annotations ?? {})
-    .filter((name) =>
-      SIDE_EFFECT_ANNOTATIONS.some((entry) =>
-        entry.endsWith('/') ? name.startsWith(entry) : name === entry,
-      ),
+    .filter(
+      (name) =>
+        DEFAULT_ANNOTATIONS.includes(name) || EXTERNAL_DNS_PREFIXES.some((one) => name.startsWith(one)),
     )
     .toSorted(compareText)
     .map((name) => ({ path: ['metadata', 'annotations', name] }));

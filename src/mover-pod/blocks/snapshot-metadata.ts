@@ -6,6 +6,7 @@ import { seconds } from '../../domain/base/time.ts';
 import { BLOCK, extend, type Range } from '../../domain/data/mover/block-image.ts';
 import type { Tracking } from '../../domain/data/mover/task.ts';
 import { MOVER_NAMESPACE } from '../../domain/objects/own-names.ts';
+import { deferred } from '../../system/runtime/disposal.ts';
 
 /** Fields are numbered in their order. */
 const message = (types: Readonly<Record<string, string>>) => ({
@@ -71,25 +72,23 @@ export async function trackedRanges(
   // The stream can end before its error arrives, and a list that was cut short must not count.
   const ended = new Promise<StatusObject>((resolve) => stream.once('status', resolve));
   stream.on('error', () => undefined);
-  const silence = setTimeout(() => stream.cancel(), SILENCE_LIMIT);
-  try {
-    const ranges: Range[] = [];
-    let position = 0;
-    for await (const part of stream) {
-      silence.refresh();
-      for (const { offset, size } of response.parse(part).ranges) {
-        if (offset < position) throw new Error('its ranges are out of order');
-        position = offset + size;
-        extend(ranges, { start: Math.floor(offset / BLOCK), end: Math.ceil(position / BLOCK) });
-      }
-      if (ranges.length > MAX_RANGES) throw new Error(`it reported more than ${MAX_RANGES} ranges`);
-    }
-    const { code, details } = await ended;
-    if (code !== status.OK) throw new Error(details);
-    return ranges;
-  } finally {
-    clearTimeout(silence);
+  using silence = setTimeout(() => stream.cancel(), SILENCE_LIMIT);
+  using _ = deferred(() => {
     stream.cancel();
     client.close();
+  });
+  const ranges: Range[] = [];
+  let position = 0;
+  for await (const part of stream) {
+    silence.refresh();
+    for (const { offset, size } of response.parse(part).ranges) {
+      if (offset < position) throw new Error('its ranges are out of order');
+      position = offset + size;
+      extend(ranges, { start: Math.floor(offset / BLOCK), end: Math.ceil(position / BLOCK) });
+    }
+    if (ranges.length > MAX_RANGES) throw new Error(`it reported more than ${MAX_RANGES} ranges`);
   }
+  const { code, details } = await ended;
+  if (code !== status.OK) throw new Error(details);
+  return ranges;
 }

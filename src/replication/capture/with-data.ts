@@ -69,7 +69,7 @@ export async function captureWithData(
 ): Promise<CaptureResult> {
   const { busy, spec, regions, podWatch, last } = capture;
   const common = { spec, regions, podWatch, ...(await learnFromNewest(capture, signal)) };
-  const names: string[] = [];
+  using reserved = new DisposableStack();
   let directFailure: string | undefined;
   const attempt = async (claims: readonly KubeObject[]): Promise<AttemptResult> => {
     // Each attempt uses its own name, because the first attempt's snapshots may still be terminating.
@@ -79,7 +79,7 @@ export async function captureWithData(
     const isDeferred = last?.confirmedVolumes !== undefined && !isOwnName;
     const name = isDeferred ? desired : await freeName(capture.store, desired, busy, signal);
     busy.add(name);
-    names.push(name);
+    reserved.defer(() => busy.delete(name));
     const ending = new AbortController();
     const direct: string[] = [];
     const onDirectRead = (keys: readonly string[]) => direct.push(...keys);
@@ -91,21 +91,17 @@ export async function captureWithData(
     directFailure = `the direct read of ${pvcNameFromKey(failed[0])} failed: ${failed[1]}`;
     return attempt(claims);
   };
-  try {
-    const first = await attempt(pvcs);
-    if (first.kind !== 'missed') return first;
-    const second = await attempt(first.claims);
-    if (second.kind !== 'missed') return second;
-    const named = second.unseen.join(', ');
-    return {
-      kind: 'incomplete',
-      messages: [
-        `new PVCs appeared while snapshots were being taken (${named}); the next capture will include them`,
-      ],
-    };
-  } finally {
-    for (const name of names) busy.delete(name);
-  }
+  const first = await attempt(pvcs);
+  if (first.kind !== 'missed') return first;
+  const second = await attempt(first.claims);
+  if (second.kind !== 'missed') return second;
+  const named = second.unseen.join(', ');
+  return {
+    kind: 'incomplete',
+    messages: [
+      `new PVCs appeared while snapshots were being taken (${named}); the next capture will include them`,
+    ],
+  };
 }
 
 /**

@@ -3,7 +3,7 @@
 import { isUtf8 } from 'node:buffer';
 import { spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { mkdtemp, rm } from 'node:fs/promises';
+import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir, totalmem } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
@@ -78,9 +78,12 @@ async function* runRestic(
 ): AsyncIterable<Uint8Array> {
   // restic is stopped beyond this, because the kernel would kill the operator with it.
   const memoryBytes = freeMemory() * 0.7;
-  const scratch = await mkdtemp(join(tmpdir(), 'antipode-inspect-'));
+  await using folder = await mkdtempDisposable(join(tmpdir(), 'antipode-inspect-'));
+  const scratch = folder.path;
   const args = [...command, '--no-lock', '--no-cache', '--quiet', ...flagsOf(source, scratch)];
   const { child, kill, pid } = startRestic(args, last, environmentOf(source, scratch, environment));
+  using running = new DisposableStack();
+  running.defer(kill);
   let [output, problem] = ['', ''];
   child.stderr.on('data', (data) => (output = `${output}${String(data)}`.slice(-600)));
   child.on('error', (error) => (problem ||= `restic did not run to its end: ${error.message}. ${output}`));
@@ -92,21 +95,16 @@ async function* runRestic(
       "the repository is too large for the operator's free memory: raise its memory limit, or restore the PVC with --copy-to";
     kill();
   }, 50);
-  const unfollow = onAbort(signal, () => {
+  running.use(watchdog);
+  const cancel = (): void => {
     problem = 'the request was cancelled';
     kill();
-  });
-  try {
-    yield* child.stdout;
-    if ((await closed) === 0) return;
-    if (problem === '' && NO_SUCH_SNAPSHOT.test(output))
-      throw new NoSuchSnapshotError(`restic failed: ${output.trim()}`);
-    if (problem === '' && NO_SUCH_PATH.test(output.trim())) throw new NoSuchPathError(output.trim());
-    throw new InspectError(problem || `restic failed: ${output.trim()}`);
-  } finally {
-    unfollow();
-    clearInterval(watchdog);
-    kill();
-    await rm(scratch, { recursive: true, force: true });
-  }
+  };
+  running.defer(onAbort(signal, cancel));
+  yield* child.stdout;
+  if ((await closed) === 0) return;
+  if (problem === '' && NO_SUCH_SNAPSHOT.test(output))
+    throw new NoSuchSnapshotError(`restic failed: ${output.trim()}`);
+  if (problem === '' && NO_SUCH_PATH.test(output.trim())) throw new NoSuchPathError(output.trim());
+  throw new InspectError(problem || `restic failed: ${output.trim()}`);
 }

@@ -5,16 +5,9 @@
  */
 import { at } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
+import { DEFAULT_ANNOTATIONS } from '../../domain/objects/external-effects.ts';
 import type { Cluster, ResourceType } from '../../system/kube/cluster.ts';
 import { withoutKeys } from '../objects/editing.ts';
-
-const DEFAULT_ANNOTATIONS: readonly string[] = [
-  'groupsnapshot.storage.kubernetes.io/is-default-class',
-  'ingressclass.kubernetes.io/is-default-class',
-  'snapshot.storage.kubernetes.io/is-default-class',
-  'storageclass.beta.kubernetes.io/is-default-class',
-  'storageclass.kubernetes.io/is-default-class',
-];
 
 /** Whether it is marked as the default of its kind; PriorityClasses have a field for it. */
 export const isDefault = (object: KubeObject): boolean =>

@@ -6,6 +6,7 @@ import type { KubeObject } from '../../api/object.ts';
 import { FIELD_MANAGER, LABEL_LIMIT, SCENARIO_LABEL, scenarioLabel } from '../../api/ownership.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { Clock } from '../../domain/base/time.ts';
+import { selectorText } from '../../domain/objects/labels.ts';
 import type { Cluster, ScenarioClusters } from '../../system/kube/cluster.ts';
 import type { Memory } from '../../system/memory/size-limits.ts';
 import { sha256 } from '../objects/digest.ts';
@@ -65,11 +66,8 @@ export function ownerLabels(scenario: ScenarioIdentity, purpose: Purpose): Reado
 }
 
 /** Returns the label selector that matches {@link ownerLabels}. */
-export function selectorFor(scenario: ScenarioIdentity, purpose: Purpose): string {
-  return Object.entries(ownerLabels(scenario, purpose))
-    .map(([label, value]) => `${label}=${value}`)
-    .join(',');
-}
+export const selectorFor = (scenario: ScenarioIdentity, purpose: Purpose): string =>
+  selectorText(ownerLabels(scenario, purpose));
 
 /** Whether the object was created for a scenario of this name, including an earlier one that was since recreated. */
 export function hasOwnerLabels(object: KubeObject, scenario: ScenarioIdentity, purpose: Purpose): boolean {

@@ -3,8 +3,7 @@ import type { Registry } from 'prom-client';
 import type { DRPolicyStatus, RegionCoverage } from '../../api/v1alpha1/dr-policy.ts';
 import { type Verdict, type ZoneState } from '../../api/v1alpha1/region-health.ts';
 import { verdict as verdicts, zoneState as zoneStates } from '../../api/v1alpha1/region-health-quorum.ts';
-import type { Clock } from '../../domain/base/time.ts';
-import { type Millis, toSeconds } from '../../domain/base/time.ts';
+import { type Clock, type Millis, toSeconds } from '../../domain/base/time.ts';
 import { isOutdated } from '../../domain/views/overview/coverage-age.ts';
 import { collectedGauges, conditionMetrics, instruments, STEP_BUCKETS } from './instruments.ts';
 

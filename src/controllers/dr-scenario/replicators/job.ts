@@ -13,9 +13,9 @@ import { isInitial } from '../../../domain/executions/fencing/epochs.ts';
 import { hasBegun } from '../../../domain/records/journal/rollback.ts';
 import { ownershipDenial } from '../../../domain/records/scenario/ownership-states.ts';
 import { replicatorMethodOf, replicatorsOf } from '../../../domain/records/scenario/replicator-subjects.ts';
-import type { Overwritable } from '../../../replication/replicators/replicator.ts';
 import {
   type Observed,
+  type Overwritable,
   type Replicator,
   type ReplicatorDeps,
   type Subject,

@@ -3,8 +3,7 @@
 import { arrayAt, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { kindOf } from '../../objects/kinds.ts';
-import type { Platform } from './controllers.ts';
-import { lists, writes } from './controllers.ts';
+import { lists, type Platform, writes } from './controllers.ts';
 import { isInstalled } from './needs.ts';
 
 export const isLoadBalancer = (object: KubeObject | undefined): boolean =>

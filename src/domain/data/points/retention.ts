@@ -14,8 +14,7 @@ import {
   parseDuration,
 } from '../../base/time.ts';
 import { DEFAULT_RECENT } from '../../records/scenario/defaults.ts';
-import type { InstantPoint } from './point-order.ts';
-import { byNewest } from './point-order.ts';
+import { byNewest, type InstantPoint } from './point-order.ts';
 
 export interface RetainedPoint extends InstantPoint {
   /** It was read back and compared with the source. */

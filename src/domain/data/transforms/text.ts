@@ -11,8 +11,7 @@ import type { Path } from '../../objects/field-path.ts';
 import { kindOf } from '../../objects/kinds.ts';
 import { LAST_APPLIED } from '../../objects/labels.ts';
 import type { Mapping } from './names.ts';
-import type { Report } from './rewrite.ts';
-import { mapStrings } from './rewrite.ts';
+import { mapStrings, type Report } from './rewrite.ts';
 
 /** A suggested transform has this prefix where only the user knows the value. It is rejected until it is filled in. */
 export const PLACEHOLDER = 'REPLACE-WITH-';

@@ -2,12 +2,10 @@
 
 import { arrayAt, at, fieldsAt, numberAt, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
-import type { ValueAt } from '../../objects/field-path.ts';
-import { valuesAt } from '../../objects/field-path.ts';
+import { type ValueAt, valuesAt } from '../../objects/field-path.ts';
 import { type Inventory, perInventory } from '../../objects/inventory.ts';
 import { kindOf } from '../../objects/kinds.ts';
-import type { PodTemplate } from '../../objects/pod-template.ts';
-import { podTemplatesOf } from '../../objects/pod-template.ts';
+import { type PodTemplate, podTemplatesOf } from '../../objects/pod-template.ts';
 import { storageClassOf } from '../../objects/storage-class.ts';
 import { POD_KINDS } from './pods.ts';
 import {

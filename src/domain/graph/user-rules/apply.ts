@@ -8,8 +8,7 @@ import { type KubeObject, type ObjectRef, parseRefKey, refKey } from '../../../a
 import { compareEdges, compareText } from '../../base/sorting.ts';
 import type { ObjectEdge, Reference } from '../types.ts';
 import type { Scope } from './evaluate.ts';
-import type { CompiledRule } from './expression.ts';
-import { conjuncts, type Expression, mentions } from './expression.ts';
+import { type CompiledRule, conjuncts, type Expression, mentions } from './expression.ts';
 import {
   alwaysFails,
   ambiguous,

@@ -34,7 +34,6 @@ export function createWaves<Context, Answer>(
 ): Waves<Context, Answer> {
   let waiting: Waiting<Context, Answer>[] = [];
   let isRunning = false;
-  let draining: Promise<void> = Promise.resolve();
   const runNext = async (context: Context): Promise<void> => {
     const wave = waiting.filter((caller) => isSame(caller.context, context));
     waiting = waiting.filter((caller) => !isSame(caller.context, context));
@@ -60,8 +59,8 @@ export function createWaves<Context, Answer>(
       signal.throwIfAborted();
       const caller = { ...Promise.withResolvers<Answer>(), context, keys, signal };
       waiting.push(caller);
-      if (!isRunning) draining = drain();
-      return Promise.race([caller.promise, draining.then(() => caller.promise)]);
+      if (!isRunning) drain().catch(caller.reject);
+      return caller.promise;
     },
   };
 }
