@@ -126,9 +126,6 @@ export const plan = z.object({
         .describe(
           'The init containers that hold each Pod back until it is isolated, and set its host names.',
         ),
-      isDefault: flag.describe(
-        'The weekly test that nobody asked for. It omits Pods that cannot wait for their isolation.',
-      ),
       database: z
         .object({
           objects: listOf(1024, textUpTo(600)).describe('Its PVCs and workloads.'),

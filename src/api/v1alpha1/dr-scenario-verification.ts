@@ -213,7 +213,7 @@ export const verification = z
       ),
     allowEgress,
     withoutIsolation: defaultFalse.describe(
-      'Runs the test even if the cluster does not enforce NetworkPolicies. The restored application can then reach production.',
+      'Runs the test even if the cluster does not enforce NetworkPolicies, and starts Windows Pods. The restored application can then reach production.',
     ),
   })
   .default({ checks: [], customResources: [], withoutIsolation: false });

@@ -142,17 +142,13 @@ test.for([
   );
 });
 
-test('a test that nobody asked for starts no Pod that would not wait for its isolation', () => {
+test('only withoutIsolation starts a Pod that would not wait for its isolation', () => {
   const spec = { containers: [container], nodeSelector: { 'kubernetes.io/os': 'windows' } };
   const web = anObject('Deployment', 'shop/web', { spec: { template: { spec } } });
   const windows = { ...point, object: (key: string) => (key === objectKey(web) ? web : byKey.get(key)) };
   const options = { id: 'x1', namespaces: ['data', 'shop'], customResources: [] };
-  const isOmitted = (of: typeof point, isDefault?: true) =>
-    drTestPoint(of, { ...options, isDefault }, []).omitted.has(objectKey(web));
+  const isOmitted = (of: typeof point, withoutIsolation = false) =>
+    drTestPoint(of, { ...options, withoutIsolation }, []).omitted.has(objectKey(web));
 
-  expect([isOmitted(windows, true), isOmitted(windows), isOmitted(point, true)]).toEqual([
-    true,
-    false,
-    false,
-  ]);
+  expect([isOmitted(windows), isOmitted(windows, true), isOmitted(point)]).toEqual([true, false, false]);
 });

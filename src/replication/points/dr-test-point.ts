@@ -28,7 +28,8 @@ import {
   withOperatorPods,
 } from '../../domain/executions/dr-test/without-operators.ts';
 import { isSystemPermission, KUBE_SYSTEM } from '../../domain/graph/selection/cluster-supplied.ts';
-import { podTemplatesOf } from '../../domain/objects/pod-template.ts';
+import { kindOf } from '../../domain/objects/kinds.ts';
+import { WORKLOAD_KINDS } from '../../domain/objects/pod-template.ts';
 import type { PointManifest, PointVolume } from '../../domain/objects/point-format/point.ts';
 import { API_SERVICE, type DrTest } from '../../domain/records/scenario/test-namespace.ts';
 import { callsOfPoint } from '../../domain/views/region/calls.ts';
@@ -60,7 +61,7 @@ export type DrTestPointOptions = Pick<
   DrTest,
   'id' | 'namespaces' | 'customResources' | 'copyFromNamespace' | 'guard' | 'peers' | 'allowEgress'
 > &
-  Partial<Pick<DrTest, 'withoutIsolation' | 'isDefault' | 'database'>> & {
+  Partial<Pick<DrTest, 'withoutIsolation' | 'database'>> & {
     readonly databases?: DatabasesSpec | undefined;
   };
 
@@ -97,7 +98,7 @@ export function drTestPoint(
   );
   const hasApi =
     drTest.withoutIsolation || drTest.allowEgress?.some(({ service }) => service === API_SERVICE);
-  const omitted = new Map(leftOutOf(point, allowed, drTest.isDefault === true));
+  const omitted = new Map(leftOutOf(point, allowed, drTest.withoutIsolation !== true));
   for (const key of hasApi ? [] : operatorsIn(point)) omitted.set(key, 'an operator needs the API server');
   const pairs = standingFor(point, omitted);
   const resources = new Set(pairs.map(({ resource }) => resource));
@@ -173,7 +174,7 @@ const CLUSTER_SCOPED_REASON =
   "it is cluster-scoped: a DR test uses the recovery region's existing object and never creates one";
 
 const UNGUARDED_REASON =
-  'its Pods could reach production before they are isolated. To accept that, set spec.verification.every';
+  'its Pods could reach production before they are isolated. To accept that, set spec.verification.withoutIsolation';
 
 function leftOutOf(
   point: OpenPoint,
@@ -190,7 +191,8 @@ function leftOutOf(
         return [[key, `a DR test grants no permissions in ${namespace}`] as const];
       const result: Isolated | undefined = object && isolated(object, allowed);
       if (result?.kind === 'left-out') return [[key, result.reason] as const];
-      const isUnguarded = mustGuard && object && podTemplatesOf(object).length > 0 && !canGuard(object);
+      // Listing a custom resource accepts that its Pods do not wait.
+      const isUnguarded = mustGuard && object && WORKLOAD_KINDS.includes(kindOf(object)) && !canGuard(object);
       return isUnguarded ? [[key, UNGUARDED_REASON] as const] : [];
     }),
   );

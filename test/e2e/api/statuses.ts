@@ -399,7 +399,6 @@ export const executionStatus: Whole<DRExecutionStatus> = {
       withoutOperator: ['Queue.tools.example'],
       hasOnlyOperators: true,
       database: { objects: ['StatefulSet.apps/shop/db'], connect: 'kubectl exec' },
-      isDefault: true,
       omitted: 'Ingress',
       lastProven: point.name,
       guard: { image: 'antipode', pullSecret: 'registry', keepsNames: true },

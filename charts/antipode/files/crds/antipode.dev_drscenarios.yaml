@@ -2656,7 +2656,7 @@ spec:
                       maxItems: 16
                       x-kubernetes-list-type: atomic
                     withoutIsolation:
-                      description: Runs the test even if the cluster does not enforce NetworkPolicies. The restored application can then reach production.
+                      description: Runs the test even if the cluster does not enforce NetworkPolicies, and starts Windows Pods. The restored application can then reach production.
                       type: boolean
                   nullable: true
                 gitOps:

@@ -19,7 +19,6 @@ import { oriented, reversalOf } from '../../../domain/records/scenario/reverse-r
 import { listPublishedRecords } from '../../../recovery/dns/external-dns.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
 import { orError } from '../../../system/runtime/deadline.ts';
-import { SCHEDULED_LABEL } from '../../executions.ts';
 import { knownPoints, readPointObjects } from '../../recovery-point/known-points.ts';
 import type { Cache } from '../cache.ts';
 import type { ExecutionDeps } from '../deps.ts';
@@ -78,8 +77,6 @@ function withNewestExclusions(
 export interface AdmissionWorld {
   readonly facts: AdmissionFacts;
   readonly executionUid: string;
-  /** Whether the scenario's schedule created the execution. */
-  readonly isScheduled?: boolean;
   /** Default: the application was never moved. */
   readonly whereabouts?: MoveHistory;
   /** The recovery point of the last successful DR test, if any. */
@@ -134,7 +131,6 @@ export async function gatherAdmission(
   const whereabouts = moveHistoryOf(scenario?.status ?? {}, others, scenario?.uid);
   return {
     executionUid: execution.object.metadata.uid ?? '',
-    isScheduled: execution.object.metadata.labels?.[SCHEDULED_LABEL] === 'true',
     lastProven: scenario?.status.proven?.recoveryPoint,
     scenarioUid: scenario?.uid ?? '',
     names:

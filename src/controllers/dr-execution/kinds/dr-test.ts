@@ -118,7 +118,6 @@ function settingsOf({ world, spec, permitted: manifest, guard }: PlanRequest): D
     customResources,
     ...(copyFromNamespace && { copyFromNamespace }),
     withoutIsolation,
-    ...(world.isScheduled === true && spec.verification.every === undefined && { isDefault: true }),
     ...(allowEgress && { allowEgress: allowEgress.filter(isOutside) }),
     ...(guard && needsHelper(spec.verification, manifest) && { guard: { ...guard, keepsNames: true } }),
   };
