@@ -1,7 +1,8 @@
 # What this release installs:
 #   operator  in the objective cluster: the CRDs and the operator
 #   observer  in an additional cluster: monitors regions and votes in the quorum, but takes no action
-#   source    in a region: a ServiceAccount for the operator, which is equivalent to cluster admin, and the mover
+#   source    in a region: a ServiceAccount for the operator, which is equivalent to cluster admin, the mover
+#             and the fence agent
 #   recovery  the same. The regions swap their roles in a failover, so both need the same permissions.
 part: operator
 
@@ -41,6 +42,7 @@ logLevel: info
 serviceAccount:
   # Default: the release's full name.
   name: ""
+  # For the workload identity of the operator, and in a region for that of the fence agent.
   annotations: {}
 
 # Namespaces that contain DRScenarios. The operator gets RBAC permission to write its Services (for DNS records)
@@ -99,6 +101,7 @@ resources:
   requests: { cpu: 100m, memory: 128Mi }
   limits: { memory: 512Mi }
 
+# For the operator. In a region, all but affinity and topologySpreadConstraints apply to the fence agent.
 podAnnotations: {}
 podLabels: {}
 nodeSelector: {}
@@ -112,10 +115,10 @@ extraEnv: []
 extraVolumes: []
 extraVolumeMounts: []
 
-# Whether the operator and the console run as user and group 65532: Always, Never, or Auto, which omits the IDs
+# Whether the operator, the console and the fence agent run as user and group 65532: Always, Never, or Auto, which omits the IDs
 # if the cluster serves security.openshift.io/v1.
 fixedIDs: Auto
-# For the operator and the console. Each field replaces the chart's default for that field. The defaults meet the
+# For the same Pods. Each field replaces the chart's default for that field. The defaults meet the
 # restricted Pod Security Standard.
 podSecurityContext: {}
 securityContext: {}
@@ -203,7 +206,8 @@ recovery:
   moveChecks: false
 
 # part=source, part=recovery: allows fencing, switchover and failback: updating admission policies, and deleting PVCs
-# and every kind that can be restored. Without it, no scenario of this region is Protected.
+# and every kind that can be restored. Without it, no scenario of this region is Protected. It also runs the fence
+# agent, one Pod that fences this region through the bucket. See docs/design/fence-agent.md.
 bothWays: true
 
 # part=source, part=recovery: for scenarios with replication.engine velero.
@@ -243,7 +247,7 @@ mover:
   ephemeralStorage: ""
   # PriorityClass of the Pods.
   priorityClassName: ""
-  # HTTPS_PROXY and NO_PROXY of the Pods, if this region reaches the bucket through a proxy.
+  # HTTPS_PROXY and NO_PROXY of these Pods and the fence agent, if this region reaches the bucket through a proxy.
   httpsProxy: ""
   noProxy: ""
   serviceAccount:

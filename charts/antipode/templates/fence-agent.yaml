@@ -2,6 +2,7 @@
 {{- $selector := dict "app.kubernetes.io/name" (printf "%s-fence-agent" (include "antipode.name" .)) "app.kubernetes.io/instance" .Release.Name }}
 {{- $labels := merge (dict "app.kubernetes.io/component" "fence-agent") $selector (include "antipode.labels" . | fromYaml) }}
 # The operator fills this with the bucket's address, credentials for the agent's folder, and a key for this cluster.
+# It must have no `data`, not even an empty one, so that Helm and GitOps tools leave that field alone.
 apiVersion: v1
 kind: Secret
 metadata:
@@ -19,15 +20,19 @@ metadata:
   labels:
     {{- toYaml $labels | nindent 4 }}
 spec:
-  # Two agents would overwrite each other's answers.
+  # There is no `replicas`, so that an agent that was scaled to zero stays so in an upgrade.
+  # Two would overwrite each other's answers.
   strategy: { type: Recreate }
   selector:
     matchLabels:
       {{- toYaml $selector | nindent 6 }}
   template:
     metadata:
+      # A mesh's sidecar needs its control plane, which may be cut off too.
       labels:
-        {{- toYaml $labels | nindent 8 }}
+        {{- merge dict $labels .Values.podLabels (dict "sidecar.istio.io/inject" "false" "kuma.io/sidecar-injection" "disabled") | toYaml | nindent 8 }}
+      annotations:
+        {{- merge dict .Values.podAnnotations (dict "linkerd.io/inject" "disabled" "consul.hashicorp.com/connect-inject" "false") | toYaml | nindent 8 }}
     spec:
       # It applies the operator's fences, so it has the operator's permissions in this region.
       serviceAccountName: {{ include "antipode.serviceAccount" . }}
@@ -36,13 +41,16 @@ spec:
       imagePullSecrets:
         {{- toYaml . | nindent 8 }}
       {{- end }}
+      {{- with .Values.priorityClassName }}
+      priorityClassName: {{ . }}
+      {{- end }}
       securityContext:
         {{- include "antipode.podSecurityContext" (dict "root" .) | nindent 8 }}
       containers:
         - name: fence-agent
           image: {{ include "antipode.image" . | quote }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
-          args: [--fence-agent, --namespace={{ .Release.Namespace }}, --identity=fence-agent]
+          args: [--fence-agent, --namespace={{ .Release.Namespace }}, --identity=fence-agent, --log-level={{ .Values.logLevel }}]
           env:
             - { name: HTTPS_PROXY, value: {{ .Values.mover.httpsProxy | quote }} }
             - { name: NO_PROXY, value: {{ .Values.mover.noProxy | quote }} }
@@ -51,12 +59,13 @@ spec:
           resources:
             requests: { cpu: 10m, memory: 128Mi }
             limits: { memory: 512Mi }
-      {{- with .Values.nodeSelector }}
       nodeSelector:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with .Values.tolerations }}
+        {{- merge dict .Values.nodeSelector (dict "kubernetes.io/os" "linux") | toYaml | nindent 8 }}
       tolerations:
+        # By default, a lost node would keep the agent for five minutes.
+        - { key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 20 }
+        - { key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute, tolerationSeconds: 20 }
+        {{- with .Values.tolerations }}
         {{- toYaml . | nindent 8 }}
-      {{- end }}
+        {{- end }}
 {{- end }}

@@ -206,14 +206,7 @@ function Source({ preview: { from, to, source, closes, selfFences }, facts: { ac
   const overlap = `alongside ${to} until Antipode has fenced it${closes === true ? '' : ', for which it lacks the permission'} (split-brain risk)`;
   // In this case the dialog disables its button and explains why.
   if (source === 'Left') return null;
-  if (selfFences === true)
-    return (
-      <p>
-        If {from} answers, it is fenced first, and a failover to the latest point copies its last writes.
-        Otherwise {describeSelfFencing(true)}.
-      </p>
-    );
-  if (source === 'Lost')
+  if (source === 'Lost' && selfFences !== true)
     return (
       <p>
         If {from} comes back, it will serve traffic {overlap}.
@@ -230,9 +223,10 @@ function Source({ preview: { from, to, source, closes, selfFences }, facts: { ac
             : `${from} may still be serving traffic: it is ${verdict}.`}
         </b>{' '}
         {closes === true
-          ? 'If it answers, it is fenced first, and a failover to the latest point copies its last writes for up to a minute. Otherwise it'
-          : 'It'}{' '}
-        would keep serving {overlap}. {!isKnown && <Message text={message} />}
+          ? 'If it answers, it is fenced first, and a failover to the latest point copies its last writes for up to a minute. Otherwise'
+          : 'After the failover,'}{' '}
+        {selfFences ? describeSelfFencing(true) : `it would keep serving ${overlap}`}.{' '}
+        {!isKnown && <Message text={message} />}
       </p>
     </Notice>
   );

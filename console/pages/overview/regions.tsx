@@ -13,6 +13,7 @@ import {
   specOf,
 } from '../../../src/domain/records/scenario/facts.ts';
 import { isDown } from '../../../src/domain/views/overview/outage.ts';
+import { whyNotSelfFencing } from '../../../src/domain/views/overview/overview.ts';
 import {
   type RegionFailureImpact,
   regionFailureImpact,
@@ -49,6 +50,7 @@ export const Regions = ({ world }: { world: World }) => (
 
 function Region({ region: { name, status }, world }: { region: RegionObject; world: World }) {
   const { verdict = 'Unknown', zones = [], zonesHealthy, message } = status;
+  const unfenceable = whyNotSelfFencing(status);
   // This assesses every scenario, so it is recomputed only once a second.
   const loss = useMemo(() => describeImpact(regionFailureImpact(name, world)), [name, world.now]);
   const recoveredHere = world.scenarios.filter(
@@ -78,6 +80,7 @@ function Region({ region: { name, status }, world }: { region: RegionObject; wor
       {verdict !== 'Healthy' && !isDown({ name, status }, world.now) && message !== undefined && (
         <Paragraph class="would" text={message} />
       )}
+      {verdict === 'Healthy' && unfenceable !== undefined && <Paragraph class="would" text={unfenceable} />}
       <p class="would">
         {verdict !== 'Failed' && loss}
         {recoveredHere > 0 &&

@@ -7,7 +7,7 @@ import { resourceOf } from '../../controllers/resources.ts';
 import { counted } from '../../domain/base/first-few.ts';
 import { toRfc3339 } from '../../domain/base/time.ts';
 import { operatorNamespaceOf } from '../../domain/executions/liveness/liveness.ts';
-import { MOVER_NAMESPACE } from '../../domain/objects/own-names.ts';
+import { CHECK_NAMESPACE, isFenceAgent, MOVER_NAMESPACE } from '../../domain/objects/own-names.ts';
 import type { Connection } from '../../system/kube/client/kubeconfig.ts';
 import { objectPath, query, withoutManagedFields } from '../../system/kube/client/wire.ts';
 import type { Cluster, ListOptions, ResourceType } from '../../system/kube/cluster.ts';
@@ -111,7 +111,10 @@ async function readRegion(
   if (access === undefined || access.kind === 'unavailable') return undefined;
   await using cluster = closing(connect(access.connection));
   const region = { ...reader, cluster };
-  return await ifReachable(region, () => readNamespace(region, MOVER_NAMESPACE, () => true));
+  return await ifReachable(region, async () => ({
+    ...(await readNamespace(region, MOVER_NAMESPACE, () => true)),
+    fenceAgent: await readNamespace(region, CHECK_NAMESPACE, isFenceAgent),
+  }));
 }
 
 /** A lost cluster costs one timeout instead of one for each request. */

@@ -43,7 +43,7 @@ const REMEDIES: Readonly<Partial<Record<RegionHealthReason, string>>> = {
   WaitingForObservers: 'run doctor again in a moment',
   ScaledToZero: 'run a DR test to check that its autoscaler adds nodes',
   AgentSilent:
-    'run in the region: kubectl logs -n antipode-system -l app.kubernetes.io/component=fence-agent',
+    'check its Pod in the region: kubectl logs -n antipode-system -l app.kubernetes.io/component=fence-agent',
   AgentMissing: "upgrade the region's chart, with bothWays=true",
   NoBucket: 'set the chart value store.s3, store.azure or store.gcs',
   NoProbePassedYet: 'correct the probe, or deploy the endpoint that it checks',

@@ -231,16 +231,15 @@ async function rollOut(release: PlannedRelease, run: Run): Promise<void> {
   const { site, namespace } = release;
   await createIfAbsent(namespaceObject(namespace), site.cluster, run.signal);
   await applyRelease(release, release.values, run);
-  const deployments = deploymentsOf(release);
-  if (hasMover(release) && deployments.length === 0)
-    await sharePullSecrets(release, MOVER_NAMESPACE, run.signal);
-  for (const deployment of deployments)
+  if (hasMover(release)) await sharePullSecrets(release, MOVER_NAMESPACE, run.signal);
+  // A recovery must not wait for a fence agent, which may have no node yet.
+  if (site.role !== 'objective') return;
+  for (const deployment of deploymentsOf(release))
     await waitUntil(run, async () =>
       isRolledOut(await site.cluster.get(DEPLOYMENTS, deployment.metadata, run.signal))
         ? undefined
         : `${describe(deployment)} is not ready in ${site.context}: see kubectl -n ${namespace} describe pods there`,
     );
-  if (site.role !== 'objective') return;
   await site.cluster.discover(run.signal, { refresh: true });
   await awaitLeader(release, run);
 }

@@ -143,3 +143,13 @@ test('the snapshots of a deleted scenario are not deleted unasked', async () => 
   const uninstall = 'uninstall --recovery eu-north --objective hub --delete-data --dry-run';
   expect((await world.run(uninstall)).stdout).toContain('may be the last copy');
 });
+
+test("uninstall does not keep the fence agent's Secret as data", async () => {
+  const world = await after(command('connect'));
+
+  const { code, stderr } = await world.run('uninstall --objective hub --source eu-west --recovery eu-north');
+
+  expect(code, stderr).toBe(0);
+  expect(world.get('eu-north', 'Namespace', 'antipode-data')).toBeUndefined();
+  expect(world.get('eu-north', 'Secret', 'antipode-data/antipode-fence-agent')).toBeUndefined();
+});

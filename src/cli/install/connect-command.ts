@@ -191,7 +191,7 @@ async function disconnectActions(
   const check = 'capture each scenario, and stop here unless the store has good data';
   const text = `remove the credentials and probes of ${name}; its applications have no standby afterwards`;
   const remaining =
-    'the volumes in that cluster remain, and may outlive it as billed disks: --recovery CONTEXT deletes them';
+    "the fence agent's credentials for the bucket remain in that cluster, and its volumes may outlive it as billed disks: --recovery CONTEXT deletes both";
   return {
     actions: [
       ...(options.deleteData || backedUp.length === 0

@@ -207,3 +207,13 @@ test('the image is tried on each architecture, but for the operator only where i
     'eu-west arm64': [expect.objectContaining({ key: 'arm' })],
   });
 });
+
+test("a take-over replaces the fence agent, whose token and orders are the old operator's", async () => {
+  const world = await installed();
+  const agent = () => world.get('eu-west', 'Deployment', `${SYSTEM}/antipode-fence-agent`)?.metadata.uid;
+  const before = agent();
+
+  expect(await world.run(install('--objective other --take-over'))).toMatchObject({ code: 0 });
+
+  expect([undefined, before]).not.toContain(agent());
+});

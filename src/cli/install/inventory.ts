@@ -13,7 +13,7 @@ import { isReleased } from '../../domain/data/volumes/surviving-volume.ts';
 import { mayDelete } from '../../domain/executions/deletion/may-delete.ts';
 import { DR_TEST_LABEL } from '../../domain/executions/dr-test/network-policies.ts';
 import { METHOD_KINDS } from '../../domain/objects/method-kinds.ts';
-import { MOVER_NAMESPACE, STAND_IN_LABEL } from '../../domain/objects/own-names.ts';
+import { isFenceAgent, MOVER_NAMESPACE, STAND_IN_LABEL } from '../../domain/objects/own-names.ts';
 import { KEY_SECRET } from '../../domain/objects/point-format/recovery-key.ts';
 import { leaseNameOf } from '../../domain/records/scenario/shards.ts';
 import { RECORD_LABEL } from '../../recovery/dns/external-dns.ts';
@@ -246,6 +246,7 @@ export async function regionItems(
   const data = copies.filter(
     (one) =>
       !temporary.some(({ object }) => object.metadata.uid === one.metadata.uid) &&
+      !isFenceAgent(one) &&
       one.metadata.ownerReferences === undefined,
   );
   const isKept = !options.deleteData;

@@ -1,7 +1,7 @@
 /** Records in a region which objective cluster it serves, so that no other installation uses or removes it by mistake. */
 import { textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
-import { CHECK_NAMESPACE } from '../../domain/objects/own-names.ts';
+import { CHECK_NAMESPACE, isFenceAgent } from '../../domain/objects/own-names.ts';
 import { createIfAbsent } from '../../system/kube/requests.ts';
 import { CONFIG_MAPS, SERVICE_ACCOUNTS } from '../../system/kube/resource-types.ts';
 import { findTokenSecret } from '../region/token.ts';
@@ -9,7 +9,7 @@ import type { Action } from './actions.ts';
 import { InstallError } from './error.ts';
 import { isRegionOf } from './plan.ts';
 import { namespaceObject } from './plan-text.ts';
-import { accountIn, type InstalledRelease, installedManifest, isFromChart } from './releases.ts';
+import { accountIn, type InstalledRelease, installedManifest, isFromChart, objectsIn } from './releases.ts';
 import type { Site, SiteOptions } from './sites.ts';
 import { type Run, removeAll } from './wait.ts';
 
@@ -85,7 +85,10 @@ export async function planOwner(
 /** Helm creates the ServiceAccount again. With the old one, a new Secret of the same name could get the same token. */
 async function revokeTokens(release: InstalledRelease, run: Run): Promise<void> {
   const { cluster } = release.site;
-  const metadata = { namespace: release.namespace, name: accountIn(await installedManifest(release, run)) };
+  const manifest = await installedManifest(release, run);
+  const metadata = { namespace: release.namespace, name: accountIn(manifest) };
+  // The agent's token would be invalid too, and its Secret lets the old operator order fences.
+  await removeAll(cluster, objectsIn(manifest).filter(isFenceAgent), run);
   const token = await findTokenSecret(cluster, metadata, run.signal);
   await removeAll(cluster, [token ?? [], { apiVersion: 'v1', kind: 'ServiceAccount', metadata }].flat(), run);
 }

@@ -3,7 +3,7 @@
 import { arrayAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { API_VERSION } from '../../api/v1alpha1/common.ts';
-import { MOVER_NAMESPACE } from '../../domain/objects/own-names.ts';
+import { isFenceAgent, MOVER_NAMESPACE } from '../../domain/objects/own-names.ts';
 import { bucketOf } from '../../domain/objects/point-format/store-url.ts';
 import { ANTIPODE_VERSION } from '../../system/version.ts';
 import { yamlOf } from '../output/outcome.ts';
@@ -44,6 +44,7 @@ export const releaseText = ({ name, namespace, installed, values, objects, ...re
     ...permissionsOf(objects).map((text) =>
       installed === undefined || permissionsOf(release.earlierObjects).includes(text) ? text : `new: ${text}`,
     ),
+    ...(objects.some(isFenceAgent) ? ['run the fence agent, which gets credentials for the bucket'] : []),
     ...(objects.some(({ metadata }) => metadata.name === MOVER_NAMESPACE)
       ? arrayAt(values, 'imagePullSecrets')
       : []

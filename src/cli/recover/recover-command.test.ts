@@ -6,16 +6,27 @@ import { makePoint, shop } from '../../../test/e2e/store/support.ts';
 import { fileOf, run } from '../../../test/support/cli/program.ts';
 import { manualClock } from '../../../test/support/manual-clock.ts';
 import { memoryCluster } from '../../../test/support/memory-cluster.ts';
+import { plannedMove } from '../../../test/support/moves.ts';
 import { anObject, moverSettingsOf } from '../../../test/support/objects.ts';
 import { releasedBucket, releasedObjects } from '../../../test/support/released.ts';
+import { anEnded, plan } from '../../../test/support/report/execution.ts';
 import { directoryStore } from '../../../test/support/store/directory-store.ts';
 import { withoutKey } from '../../../test/support/store/keyring.ts';
+import { drExecutionSpec } from '../../api/v1alpha1/dr-execution.ts';
 import { MASS_DELETION_MARKER } from '../../domain/data/points/source-losses.ts';
+import { fenceBinding, fencePolicy } from '../../recovery/fencing/policy.ts';
 import { recordPrefix } from '../../replication/points/layout.ts';
 import { holdPoint } from '../../replication/points/list.ts';
+import {
+  ownershipMarkerBody,
+  recordVerification,
+  reservePointName,
+} from '../../replication/points/ownership-marker.ts';
 import { openPoint } from '../../replication/points/points.ts';
 import { RECORDS } from '../../replication/points/records.ts';
 import { ANTIPODE_VERSION } from '../../system/version.ts';
+import type { CliContext } from '../context.ts';
+import { prepareRecovery, type RecoverOptions } from './recover-plan.ts';
 
 test('recover changes nothing if a move record is damaged and the target has Pods', async () => {
   const { signal } = new AbortController();
@@ -128,4 +139,50 @@ test.each([
   expect(/nothing was changed: .*0\.5\.0/.test(stderr), stderr).toBe(refuses);
   expect(stdout.includes('recovery point: ')).toBe(!refuses);
   expect(target.calls.filter((call) => !/^(get|list) /.test(call))).toEqual([]);
+});
+
+test.each([
+  ['a rehearsal', false],
+  ['a recovery', true],
+])('repeating %s that has succeeded may order the source to fence itself: %s', async (_, isReal) => {
+  const { signal } = new AbortController();
+  const home = await mkdtemp(join(tmpdir(), 'antipode-repeat-'));
+  onTestFinished(() => rm(home, { recursive: true }));
+  const store = withoutKey(directoryStore(home));
+  const { manifest, digest } = await makePoint(store, 0, 'value', signal);
+  await reservePointName(store, manifest.name, ownershipMarkerBody(manifest.capturedAt, shop), signal);
+  await recordVerification(
+    store,
+    manifest.name,
+    { at: manifest.capturedAt, digest, sourceCluster: 'uid' },
+    signal,
+  );
+  const { cluster, put } = memoryCluster('eu-north', {
+    '': ['Namespace', 'Secret'],
+    'admissionregistration.k8s.io': ['ValidatingAdmissionPolicy', 'ValidatingAdmissionPolicyBinding'],
+  });
+  const { from, to } = plannedMove;
+  const placement = {
+    epoch: 4,
+    state: 'Whole',
+    execution: 'first',
+    startedAt: manifest.capturedAt,
+    active: to,
+    left: from,
+  } as const;
+  put(fencePolicy(shop, placement, to), fenceBinding(shop));
+  const { spec, status } = anEnded({ plan: { ...plan, recoveryPoint: manifest.name }, steps: [] });
+  const options = { journalNamespace: 'antipode-system', filename: 'new.yaml' } as RecoverOptions;
+  const files: Record<string, string> = fileOf({});
+  const used: Partial<CliContext> = { signal, clock: manualClock(), read: async (path) => files[path] };
+  const cli = used as CliContext;
+  const request = { scenario: shop, opened: { store, spec: {}, secrets: async () => undefined }, cluster };
+  const first = await prepareRecovery(request, { ...options, rehearsal: true }, cli);
+  if (typeof first === 'string') throw new Error(first);
+  const successor = isReal ? { ...shop, spec: first.facts.spec } : undefined;
+  await first.journal.save({ name: 'first', spec: drExecutionSpec.parse(spec), status, successor }, signal);
+
+  expect(await prepareRecovery(request, options, cli)).toMatchObject({
+    sourceCluster: isReal ? 'uid' : undefined,
+  });
 });

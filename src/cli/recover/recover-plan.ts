@@ -129,7 +129,9 @@ export async function prepareRecovery(
   const owner = await readOwnerRecord(store, scenario, signal);
   const { confirmedAt } = await withConfirmation({ name, digest: point.digest }, store, signal);
   const leavesSource = options.rehearsal === true || last?.status.phase === 'Succeeded';
-  const sourceCluster = options.rehearsal
+  // A finished rehearsal has no successor. Repeating it without the flag shows no prompt.
+  const isRehearsal = leavesSource && (options.rehearsal === true || last?.successor === undefined);
+  const sourceCluster = isRehearsal
     ? undefined
     : (await readMarker(store, name, signal))?.verified?.sourceCluster;
   const [found, isSelfFencing] = await Promise.all([
@@ -152,7 +154,7 @@ export async function prepareRecovery(
     secrets,
     place: placeForPods(opened.spec, written),
     facts: { spec: withoutMoverSecret(written), recorded, fence, isReplacing, isSelfFencing },
-    successor: options.rehearsal
+    successor: isRehearsal
       ? undefined
       : {
           namespace: scenario.namespace,

@@ -43,7 +43,9 @@ export async function verifyRegion(
     firstReport ??= elapsed;
     const isHealthy = findCondition(status.conditions ?? [], 'Healthy')?.status === 'True';
     const isSettled = isHealthy || elapsed >= Math.min(timeout, firstReport + SETTLING_PERIOD);
-    return isSettled ? checkRegions([{ name, status }]) : undefined;
+    // A new fence agent has not had the time to answer.
+    const conditions = status.conditions?.filter(({ type }) => type !== 'SelfFencing') ?? [];
+    return isSettled ? checkRegions([{ name, status: { ...status, conditions } }]) : undefined;
   });
   // If nothing changed, the status could be from an operator that has stopped since.
   const leader = await checkOperators(objective, { operatorNamespace }, { clock, signal });

@@ -206,7 +206,8 @@ function report(
   if (before.zones?.some((zone) => !zones.some((current) => current.name === zone.name)))
     observer.forgetRegion(name);
   observer.region(name, status.verdict ?? 'Unknown');
-  observer.regionConditions(name, status.conditions ?? []);
+  // An installation without a bucket has no agent to repair, so it must not raise that alert.
+  observer.regionConditions(name, status.conditions?.filter(({ reason }) => reason !== 'NoBucket') ?? []);
   for (const zone of zones) observer.zone(name, zone.name, zone.state);
   for (const { type, reason, message } of eventsBetween(before, status)) {
     events.record(object, type, reason, message);

@@ -1,4 +1,5 @@
 /** The names of the objects that Antipode itself keeps in a region. */
+import type { KubeObject } from '../../api/object.ts';
 
 /** Mover Pods, their credentials and pre-filled volumes are here, out of the reach of tenants. */
 export const MOVER_NAMESPACE = 'antipode-data';
@@ -19,3 +20,6 @@ export const STAND_IN_LABEL = 'antipode.dev/stand-in';
 
 /** The chart creates it empty. The operator writes the fence agent's settings to it, and the agent what it has obeyed. */
 export const AGENT_SECRET = { namespace: MOVER_NAMESPACE, name: 'antipode-fence-agent' } as const;
+
+export const isFenceAgent = ({ metadata }: KubeObject): boolean =>
+  metadata.labels?.['app.kubernetes.io/component'] === 'fence-agent';

@@ -3,6 +3,7 @@ import { loadAll } from 'js-yaml';
 import { describe, expect, it } from 'vitest';
 import { arrayAt, at, fieldsAt, textAt } from '../../../src/api/fields.ts';
 import { tokenAudience } from '../../../src/api/region-identities.ts';
+import { AGENT_SECRET } from '../../../src/domain/objects/own-names.ts';
 import { parseOptions } from '../../../src/operator/options.ts';
 import { CHART, helm, notes } from './helm.ts';
 
@@ -76,6 +77,48 @@ describe('Extra variables and volumes', () => {
     [{ extraVolumeMounts: [{ name: 'ca', mountPath: '/etc/ca' }] }, 'extraVolumeMounts: there is no volume'],
   ])('are rejected if they are %j', async (values, error) => {
     await expect(pods(values)).rejects.toThrow(error);
+  });
+});
+
+describe('The fence agent', () => {
+  const region = { part: 'source' };
+
+  it.each([{ part: 'operator' }, { part: 'observer' }, { ...region, bothWays: false }])(
+    'is absent with %j',
+    async (values) => {
+      expect(JSON.stringify(await rendered('Deployment', values))).not.toContain('fence-agent');
+    },
+  );
+
+  it('has arguments that the program accepts, and no IDs on OpenShift', async () => {
+    const [pod] = await pods(region, OPENSHIFT);
+
+    const args = arrayAt(arrayAt(pod, 'containers')[0], 'args').map(String);
+    expect(parseOptions(args)).toMatchObject({ options: { isFenceAgent: true } });
+    expect(at(pod, 'securityContext')).toEqual(NON_ROOT);
+  });
+
+  it('takes the settings for Pods, which cannot change the labels that identify it', async () => {
+    const podLabels = { 'azure.workload.identity/use': 'true', 'app.kubernetes.io/component': 'other' };
+    const tolerations = [{ key: 'pool', operator: 'Exists' }];
+
+    const [agent] = await rendered('Deployment', {
+      ...region,
+      podLabels,
+      tolerations,
+      priorityClassName: 'high',
+    });
+
+    expect(at(agent, 'spec', 'template')).toMatchObject({
+      metadata: { labels: { ...podLabels, 'app.kubernetes.io/component': 'fence-agent' } },
+      spec: { priorityClassName: 'high', tolerations: expect.arrayContaining(tolerations) },
+    });
+  });
+
+  it('has a Secret without data, which no upgrade can therefore reset', async () => {
+    const metadata = expect.objectContaining(AGENT_SECRET);
+
+    expect(await rendered('Secret', region)).toEqual([{ apiVersion: 'v1', kind: 'Secret', metadata }]);
   });
 });
 

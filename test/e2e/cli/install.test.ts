@@ -148,7 +148,8 @@ test('--print has the manifests for two clusters, and no credentials', { timeout
       'DRPolicy/eu-west',
     ]),
   );
-  expect(names.filter((name) => name.startsWith('Secret/'))).toEqual([]);
+  const secrets = objectsIn(text).filter(({ kind }) => kind === 'Secret');
+  expect(secrets.flatMap((secret) => secret['data'] ?? secret['stringData'] ?? [])).toEqual([]);
   expect(text).not.toContain(s3.secretAccessKey);
 });
 

@@ -55,6 +55,24 @@ tests:
         eval_time: 10m
         exp_samples: [{ labels: '{alertname="AntipodeCredentialsExpire", region="eu-west"}', value: 1 }]
 
+  - name: a silent fence agent fires only in a reachable region that runs an application
+    interval: 1m
+    input_series:
+      - { series: 'antipode_leader{pod="a"}', values: 1x20 }
+      - { series: 'antipode_region_condition{region="active", condition="SelfFencing", status="False", pod="a"}', values: 1x20 }
+      - { series: 'antipode_region_condition{region="active", condition="Reachable", status="True", pod="a"}', values: 1x20 }
+      - { series: 'antipode_scenario_region{scenario="a/shop", role="active", region="active", pod="a"}', values: 1x20 }
+      - { series: 'antipode_region_condition{region="idle", condition="SelfFencing", status="False", pod="a"}', values: 1x20 }
+      - { series: 'antipode_region_condition{region="idle", condition="Reachable", status="True", pod="a"}', values: 1x20 }
+      - { series: 'antipode_region_condition{region="down", condition="SelfFencing", status="False", pod="a"}', values: 1x20 }
+      - { series: 'antipode_region_condition{region="down", condition="Reachable", status="False", pod="a"}', values: 1x20 }
+      - { series: 'antipode_scenario_region{scenario="a/blog", role="active", region="down", pod="a"}', values: 1x20 }
+    promql_expr_test:
+      - { expr: 'ALERTS{alertstate="firing"}', eval_time: 10m }
+      - expr: count by (alertname, region) (ALERTS{alertstate="firing"})
+        eval_time: 18m
+        exp_samples: [{ labels: '{alertname="AntipodeFenceAgentSilent", region="active"}', value: 1 }]
+
   - name: a missing leader fires after five minutes, but not while another replica takes over
     interval: 1m
     input_series:

@@ -83,6 +83,7 @@ function chartObjects(name: string, values: Fields): readonly KubeObject[] {
   const containers = [{ image: `${textAt(values, 'image', 'repository')}:${ANTIPODE_VERSION}` }];
   const spec = { replicas: 1, template: { spec: { containers } } };
   const status = { replicas: 1, updatedReplicas: 1, availableReplicas: 1 };
+  const agent = { ...metadata, labels: { ...metadata.labels, 'app.kubernetes.io/component': 'fence-agent' } };
   return part === 'operator'
     ? [
         anObject('ServiceAccount', `${SYSTEM}/${name}`, { metadata }),
@@ -91,6 +92,9 @@ function chartObjects(name: string, values: Fields): readonly KubeObject[] {
     : [
         anObject('ServiceAccount', `${SYSTEM}/${name}-region`, { metadata }),
         anObject('Namespace', 'antipode-data', { metadata }),
+        anObject('Secret', 'antipode-data/antipode-fence-agent', { metadata: agent }),
+        // It never becomes ready, as in a cluster without nodes.
+        anObject('Deployment', `${SYSTEM}/${name}-fence-agent`, { metadata: agent }),
       ];
 }
 

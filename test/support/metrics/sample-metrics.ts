@@ -26,7 +26,11 @@ export function sampleMetrics(clock: Clock): SampleMetrics {
   metrics.leading(true);
   showScenario(metrics, clock);
   metrics.region('eu-west', 'Failed');
-  metrics.regionConditions('eu-west', [{ type: 'CredentialsCurrent', status: 'False' }]);
+  metrics.regionConditions('eu-west', [
+    { type: 'CredentialsCurrent', status: 'False' },
+    { type: 'Reachable', status: 'True' },
+    { type: 'SelfFencing', status: 'False' },
+  ]);
   metrics.zone('eu-west', 'eu-west-1a', 'Failed');
   metrics.region('eu-north', 'Healthy');
   metrics.zone('eu-north', 'eu-north-1a', 'Healthy');

@@ -29,6 +29,8 @@ test.each([
   // It answers, so it would be fenced, and its final capture would need the mover.
   ['Degraded', '0.5.0', 'failed', ['Close']],
   ['Failed', '0.5.0', 'failed', ['Close']],
+  // Its fence agent would stop it, and no rollback could undo that.
+  ['Failed', '0.5.0', 'failed', ['SelfFence']],
   // Its pre-filled volumes may be current, and there is nothing to stop.
   ['Failed', '0.5.0', 'done', []],
 ] as const)(

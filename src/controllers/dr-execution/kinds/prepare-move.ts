@@ -19,7 +19,8 @@ export async function prepareMove(context: RestoreContext, signal: AbortSignal):
   const { plan, steps, execution, isDryRun } = context.world;
   if (isDryRun === true) return dryRun(context, signal);
   const isForced = execution.spec.skipPreflight === true || execution.spec.control?.skip !== undefined;
-  const stopsSource = hasTrait(plan, 'isUrgent') && plan.move?.continues !== true && fencesSource(steps);
+  const mayFence = fencesSource(steps) || steps.some(({ kind }) => kind === 'SelfFence');
+  const stopsSource = hasTrait(plan, 'isUrgent') && plan.move?.continues !== true && mayFence;
   const stopsHealthySource = stopsSource && plan.sourceVerdict === 'Healthy';
   const mayWait = (stopsSource || hasTrait(plan, 'isOptional')) && !isForced;
   const mismatch = mayWait && (await moverMismatch(context.point.manifest, context.target, signal));

@@ -151,6 +151,7 @@ export function regionFactsOf(status: RegionHealthStatus, spec: RegionHealthSpec
   const { verdict = 'Unknown', verdictSince, failingSince, lastServedAt, withheld } = status;
   const { message = 'not observed yet' } = status;
   const reachable = findCondition(status.conditions ?? [], 'Reachable')?.status;
+  const agent = findCondition(status.conditions, 'SelfFencing')?.status ?? 'False';
   return {
     verdict,
     isUnreachable: reachable === 'False' || (verdict === 'Failed' && reachable !== 'True'),
@@ -164,7 +165,8 @@ export function regionFactsOf(status: RegionHealthStatus, spec: RegionHealthSpec
     otherCluster: status.otherClusterUid,
     isRejected: status.rejected,
     clusterUid: status.clusterUid,
-    isSelfFencing: (findCondition(status.conditions, 'SelfFencing')?.status ?? 'False') !== 'False',
+    isSelfFencing: agent !== 'False',
+    isCutOff: agent === 'True' && reachable !== 'True',
     isAbsent: spec === undefined ? status.absent : spec.clusterRef === undefined,
     message,
     access: spec?.access,

@@ -96,3 +96,10 @@ test.each([
 
   expect(needsNode(pod)).toBe(expected);
 });
+
+test('a pending fence agent does not show that nodes were lost', () => {
+  const labels = { 'app.kubernetes.io/component': 'fence-agent' };
+  const metadata = { namespace: 'antipode-system', name: 'agent', labels };
+
+  expect(needsNode({ apiVersion: 'v1', kind: 'Pod', metadata, status: { phase: 'Pending' } })).toBe(false);
+});

@@ -1,6 +1,7 @@
 /** Counts a cluster's nodes by zone for one region. */
 import type { KubeObject } from '../../../api/object.ts';
 import { isReady, ZONE_LABEL } from '../../objects/nodes.ts';
+import { isFenceAgent } from '../../objects/own-names.ts';
 import { hasTerminated } from '../../objects/status.ts';
 
 const REGION_LABEL = 'topology.kubernetes.io/region';
@@ -52,4 +53,5 @@ export const needsNode = (pod: KubeObject): boolean =>
   !SYSTEM_NAMESPACE.test(pod.metadata.namespace ?? '') &&
   !hasTerminated(pod) &&
   pod.metadata.labels?.[NODE_REQUEST_LABEL] === undefined &&
+  !isFenceAgent(pod) &&
   pod.metadata.ownerReferences?.some(({ kind }) => kind === 'DaemonSet') !== true;

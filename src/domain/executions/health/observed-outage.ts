@@ -54,6 +54,7 @@ interface RegionTimes {
   readonly failingSince?: Instant | undefined;
   readonly lastServed?: Instant | undefined;
   readonly hasReturned?: boolean;
+  readonly isCutOff?: boolean;
   readonly outage?: ObservedOutage | undefined;
 }
 
@@ -62,9 +63,9 @@ interface RegionTimes {
  * @returns undefined if the region may still accept writes
  */
 export function writesEndOf(region: RegionTimes, now: Instant, declaredAt = now): Instant | undefined {
-  const { verdict, outage, hasReturned, since } = region;
+  const { verdict, outage, hasReturned, isCutOff, since } = region;
   const { failingSince = since ?? declaredAt, lastServed = failingSince } = region;
-  if (verdict !== 'Failed' || hasReturned === true) return undefined;
+  if (verdict !== 'Failed' || hasReturned === true || isCutOff === true) return undefined;
   if (outage !== undefined) return now <= outage.validUntil ? outage.downSince : undefined;
   // `antipode recover` has only these times, and so has a region whose outage is not yet recorded.
   return since !== undefined && lastServed > since ? undefined : instant(Math.max(failingSince, lastServed));

@@ -32,6 +32,8 @@ export interface RegionFacts {
   readonly clusterUid?: string | undefined;
   /** Its fence agent answered the last ping, or that could not be checked. */
   readonly isSelfFencing?: boolean;
+  /** Only its fence agent answers, which shows that the region still runs Pods. */
+  readonly isCutOff?: boolean;
   readonly message: string;
   /** What the region's owner allows scenarios to do. */
   readonly access?: RegionAccess;

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { manifestOf } from '../../../../test/support/execution/manifest.ts';
-import { plannedMove } from '../../../../test/support/moves.ts';
+import { aCondition, plannedMove } from '../../../../test/support/moves.ts';
+import type { Condition } from '../../../api/v1alpha1/common.ts';
 import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import type { Verdict } from '../../../api/v1alpha1/region-health.ts';
 import { fromRfc3339, instant } from '../../base/time.ts';
@@ -99,6 +100,44 @@ describe('reportOf', () => {
     expect(reportOf({ ...facts, manifest }).lost).toBe('everything in 2 volumes');
     const { lost, achievedRpoMillis } = reportOf({ ...facts, manifest, volumes });
     expect([lost, achievedRpoMillis]).toEqual(['everything in 1 volume', undefined]);
+  });
+
+  describe('with a fence agent in a source that was last seen after 20 s', () => {
+    const appliedAt = '2026-01-01T00:00:46Z';
+    const confirmed = step('self-fence', 'SelfFence', '2026-01-01T00:00:47Z');
+    const omitted: StepStatus = { ...confirmed, phase: 'Skipped', reason: 'Omitted' };
+    const sourceWith = (agent: Condition['status']) =>
+      regionFactsOf(
+        {
+          verdict: 'Failed',
+          outage: { downSince: '2026-01-01T00:00:20Z', validUntil: '2026-01-01T00:02:00Z' },
+          conditions: [aCondition('Reachable', 'False', 'NoAnswer'), aCondition('SelfFencing', agent, 'Any')],
+        },
+        undefined,
+      );
+
+    test.each<[string, StepStatus, Condition['status'], number, boolean]>([
+      ['until its confirmation', confirmed, 'True', 47_000, false],
+      ['until its confirmation, even if it is silent since', confirmed, 'False', 47_000, false],
+      ['on if it accepted the order, but did not confirm', { ...omitted, appliedAt }, 'False', 60_000, true],
+      ['on if it answers only pings', omitted, 'True', 60_000, true],
+      ['until the outage if it never answered', omitted, 'False', 20_000, false],
+      ['until the outage if it could not be checked', omitted, 'Unknown', 20_000, false],
+    ])('the loss counts %s', (_, selfFence, agent, achievedRpoMillis, lossIsGrowing) => {
+      const report = reportOf({ ...facts, source: sourceWith(agent), steps: [selfFence, ...steps] });
+
+      expect(report).toMatchObject({ achievedRpoMillis, lossIsGrowing, lossless: false });
+      expect(report.warnings.some((one) => one.includes('fenced itself'))).toBe(selfFence === confirmed);
+    });
+
+    test('the agent gets no credit for the fence of the step close', () => {
+      const closed = [step('close', 'Close', appliedAt), confirmed, ...steps];
+
+      const report = reportOf({ ...facts, source: sourceWith('True'), steps: closed });
+
+      expect(report.achievedRpoMillis).toBe(46_000);
+      expect(report.warnings.join()).not.toContain('fenced itself');
+    });
   });
 
   describe('after the source was stopped', () => {

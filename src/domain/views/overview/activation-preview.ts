@@ -75,7 +75,7 @@ export function activationConsequences(
     ...(abandoned?.region === region ? [abandoned.warning] : []),
     closable?.status === 'False'
       ? `${other} is NOT fenced until Antipode has the permission: ${closable.message}`
-      : `${other} is fenced as soon as it is reachable, which terminates the application's Pods there`,
+      : `${other} is fenced as soon as it is reachable or reads its order in the bucket, which terminates the application's Pods there`,
     `${region} is unfenced, and the application runs on the data that is already there`,
     `No data is copied: changes that exist only in ${other} will be missing`,
     ...((status.replicators ?? []).length === 0

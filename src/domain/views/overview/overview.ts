@@ -49,6 +49,9 @@ export interface Overview {
   readonly scenarios: readonly ScenarioLine[];
 }
 
+export const whyNotSelfFencing = ({ conditions }: OverviewFacts['regions'][number]['status']) =>
+  conditions?.find(({ type, status }) => type === 'SelfFencing' && status !== 'True')?.message;
+
 export function overviewOf(facts: OverviewFacts): Overview {
   return {
     regions: facts.regions
@@ -56,11 +59,7 @@ export function overviewOf(facts: OverviewFacts): Overview {
         name,
         verdict: status.verdict ?? 'Unknown',
         ...definedFields({ since: status.verdictSince, zones: status.zonesHealthy, message: status.message }),
-        ...definedFields({
-          notSelfFencing: status.conditions?.find(
-            (one) => one.type === 'SelfFencing' && one.status !== 'True',
-          )?.message,
-        }),
+        ...definedFields({ notSelfFencing: whyNotSelfFencing(status) }),
       }))
       .toSorted((a, b) => a.name.localeCompare(b.name)),
     scenarios: assessAll(facts).map(({ line }) => line),

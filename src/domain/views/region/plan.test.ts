@@ -57,7 +57,7 @@ it('names the selected scenarios for which the old region will not be fenced', (
     );
 
   expect(consequence(['shop', 'wiki'])).toContain('NOT be fenced for dr/wiki until');
-  expect(consequence(['shop'])).toContain('will be fenced as soon as it is reachable');
+  expect(consequence(['shop'])).toContain('is fenced as soon as it is reachable');
 });
 
 it('sums up a region with one namespace in the singular', () => {
