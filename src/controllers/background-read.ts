@@ -14,6 +14,10 @@ import {
   seconds,
   type Tick,
 } from '../domain/base/time.ts';
+import { InvalidRulesError } from '../domain/graph/user-rules/compile.ts';
+import { PointDamagedError } from '../replication/engine.ts';
+import { InvalidTransformsError } from '../replication/points/transformed-point.ts';
+import { ScenarioTooLargeError } from '../system/memory/size-limits.ts';
 import { DeadlineExceededError, linkAbort, waitAtMost, withDeadline } from '../system/runtime/deadline.ts';
 import type { Deps } from './deps.ts';
 
@@ -163,3 +167,11 @@ function startRead<T>(
   const underWay: ActiveRead<T> = { id, startedAt: clock.tick(), stop, ended };
   return underWay;
 }
+
+/** Whether reading or transforming a recovery point would fail again. */
+export const isPermanentError = (error: unknown): error is Error =>
+  error instanceof PointDamagedError ||
+  error instanceof ReadTimeoutError ||
+  error instanceof ScenarioTooLargeError ||
+  error instanceof InvalidRulesError ||
+  error instanceof InvalidTransformsError;

@@ -22,10 +22,7 @@ export async function openDeparture(
 ): Promise<OpenPoint | undefined> {
   // The recorded Secret may have been replaced since.
   const points = pointsOf(specToRead({ store }, spec, spec));
-  const point = await points.open(recoveryPoint, signal).catch((error: unknown) => {
-    if (error instanceof PointDamagedError) return undefined;
-    throw error;
-  });
+  const point = await points.open(recoveryPoint, signal).catch(unlessDamaged);
   if (point?.access === undefined) return point;
   // It was restored in the region that it does not come from, whichever direction the spec has now.
   const { region: target } =
@@ -69,3 +66,7 @@ export async function asFailedBack(
 
 export const departurePoint = ({ placement }: DRScenarioStatus): string | undefined =>
   placement?.departure?.recoveryPoint;
+
+export function unlessDamaged(error: unknown): undefined {
+  if (!(error instanceof PointDamagedError)) throw error;
+}

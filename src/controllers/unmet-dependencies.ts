@@ -2,6 +2,7 @@
 
 import { parseRefKey } from '../api/object.ts';
 import type { TransformSpec } from '../api/v1alpha1/dr-scenario-transforms.ts';
+import { objectsIn } from '../domain/data/platform/needs.ts';
 import {
   missingHosts,
   type RegionNames,
@@ -38,9 +39,8 @@ export async function unmetDependencies(
   cluster: Cluster | undefined,
   signal: AbortSignal,
 ): Promise<readonly MissingDependency[]> {
-  const { lacks = [], objects } = point.manifest;
-  const restored = objects.flatMap(({ key }) => point.object(key) ?? []);
-  const { addresses } = point.manifest;
+  const { lacks = [], addresses } = point.manifest;
+  const restored = objectsIn(point);
   const source = addresses === undefined ? addressesOf(restored) : new Map(Object.entries(addresses));
   const uses = await notInRecovery(remainingUses(restored, source, places.transforms ?? []), cluster, signal);
   const recorded = new Set(lacks.map(({ object }) => object));

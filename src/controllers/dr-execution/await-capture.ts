@@ -1,23 +1,17 @@
 /** Reconciles a DRExecution of kind Capture: starts it, which makes its scenario capture, and waits for the point. */
 
-import type { DRExecutionStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { recoveryPointKind, recoveryPointSpec } from '../../api/v1alpha1/recovery-point.ts';
 import { storedPoint } from '../../api/v1alpha1/stored.ts';
-import { withConditions } from '../../domain/base/conditions.ts';
-import { fromRfc3339, type Instant, seconds, toRfc3339 } from '../../domain/base/time.ts';
+import { fromRfc3339, toRfc3339 } from '../../domain/base/time.ts';
 import { refuse, scenarioNotFound } from '../../domain/executions/admission/admit.ts';
-import {
-  type CaptureProgress,
-  captureProgress,
-} from '../../domain/executions/protection/requested-capture.ts';
+import { captureProgress } from '../../domain/executions/protection/requested-capture.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
-import { after, done, type Next } from '../../system/kube/controller/reconciler.ts';
+import type { Next } from '../../system/kube/controller/reconciler.ts';
 import { resourceOf } from '../resources.ts';
 import { refuseExecution } from './admission/begin.ts';
 import type { ExecutionDeps } from './deps.ts';
 import { type Execution, scenarioOf } from './gather.ts';
-import { condition } from './running/running-status.ts';
-import { publish } from './status.ts';
+import { publishRequest } from './status.ts';
 
 const CANCELLED = refuse('Cancelled', 'the request was cancelled; a capture that has started continues');
 
@@ -41,9 +35,15 @@ export async function awaitCapture(
     !(await keep(progress.point, execution, deps.objective, signal))
   )
     progress = { kind: 'waiting', message: `waiting for the RecoveryPoint ${progress.point} to be listed` };
-  const next = { ...statusAfter(progress, execution, now), startedAt: toRfc3339(requestedAt) };
-  await publish(execution, next, deps, signal);
-  return progress.kind === 'waiting' ? after(seconds(1)) : done;
+  const fields = {
+    startedAt: toRfc3339(requestedAt),
+    ...(progress.kind === 'captured' && { capturedPoint: progress.point }),
+  };
+  const message =
+    progress.kind === 'captured'
+      ? `recovery point ${progress.point} is current and verified${spec.keep === true ? ', and exempt from retention' : ''}`
+      : progress.message;
+  return publishRequest(execution, [...RESULTS[progress.kind], message], fields, deps, signal);
 }
 
 /** @returns false if the point has no object yet */
@@ -67,27 +67,7 @@ async function keep(
 }
 
 const RESULTS = {
-  waiting: ['Running', 'Unknown', 'StepsRunning'],
-  failed: ['Failed', 'False', 'NotCaptured'],
-  captured: ['Succeeded', 'True', 'Captured'],
+  waiting: ['Running', 'StepsRunning'],
+  failed: ['Failed', 'NotCaptured'],
+  captured: ['Succeeded', 'Captured'],
 } as const;
-
-function statusAfter(
-  progress: CaptureProgress,
-  { spec, status, generation }: Execution,
-  now: Instant,
-): DRExecutionStatus {
-  const [phase, isComplete, reason] = RESULTS[progress.kind];
-  const message =
-    progress.kind === 'captured'
-      ? `recovery point ${progress.point} is current and verified${spec.keep === true ? ', and exempt from retention' : ''}`
-      : progress.message;
-  const complete = condition('Complete', isComplete, reason, message);
-  return {
-    phase,
-    message,
-    ...(progress.kind !== 'waiting' && { finishedAt: toRfc3339(now) }),
-    ...(progress.kind === 'captured' && { capturedPoint: progress.point }),
-    conditions: withConditions(status.conditions ?? [], [complete], generation, now),
-  };
-}

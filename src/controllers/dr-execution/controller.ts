@@ -42,7 +42,7 @@ import { createSlots } from '../../system/runtime/slots.ts';
 import type { IsForeign } from '../shard.ts';
 import { beginExecution, keepPending, refuseExecution } from './admission/begin.ts';
 import { checkJournal } from './admission/missed-moves.ts';
-import { awaitDependency, createDrTestSlots } from './admission/wait-for-turn.ts';
+import { awaitedDependency, createDrTestSlots } from './admission/wait-for-turn.ts';
 import { awaitCapture } from './await-capture.ts';
 import { ageOf, type Cache, emptyCache, resetAttempts, stopBackgroundWork } from './cache.ts';
 import { abandonedStatus, isOver, nextStatus, type Observed } from './decide.ts';
@@ -120,9 +120,7 @@ export function drExecutionReconciler(
           return runGroup(world.execution, spec.group, cacheOf(key), deps, confined, signal);
         const foreign = await checkMembership(world.execution, confined, signal);
         if (foreign !== undefined) return refuseExecution(world.execution, foreign, confined, signal);
-        const later = await awaitDependency(world.execution, confined, signal);
-        if (later !== undefined) return later;
-        const waiting = testSlots.take(world.execution);
+        const waiting = awaitedDependency(world.execution, confined) ?? testSlots.take(world.execution);
         if (waiting !== undefined)
           return keepPending(world.execution, waiting, deps.clock.now(), confined, signal);
         // Serialise admission per scenario, or two new executions would each see that no other is running.

@@ -61,21 +61,7 @@ export interface Waiting {
   readonly message: string;
   /** The delay before the next check. */
   readonly retryAfter: Millis;
-}
-
-/** The status while the recovery point is being read, or a transient condition blocks admission. */
-export function waitingStatus(
-  { generation, status }: Execution,
-  { reason, message }: Waiting,
-  now: Instant,
-): DRExecutionStatus {
-  const updates = [condition('Admitted', 'Unknown', reason, message)];
-  return {
-    observedGeneration: generation,
-    phase: 'Pending',
-    message,
-    conditions: withConditions(status.conditions ?? [], updates, generation, now),
-  };
+  readonly waitsFor?: string;
 }
 
 /** @param dnsProblems why DNS records cannot be switched; reported up front, but the workloads are still restored */

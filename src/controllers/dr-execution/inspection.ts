@@ -8,9 +8,8 @@ import { drExecutionKind } from '../../api/v1alpha1/dr-execution.ts';
 import type { InspectRequest } from '../../api/v1alpha1/dr-execution-control.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { PointStatus } from '../../api/v1alpha1/dr-scenario-points.ts';
-import { withConditions } from '../../domain/base/conditions.ts';
 import { counted } from '../../domain/base/first-few.ts';
-import { elapsed, fromRfc3339, millis, minutes, seconds, toRfc3339 } from '../../domain/base/time.ts';
+import { elapsed, fromRfc3339, millis, minutes, toRfc3339 } from '../../domain/base/time.ts';
 import type { PvcEntry } from '../../domain/data/points/point-contents.ts';
 import { inStoreOf } from '../../domain/data/points/point-data.ts';
 import { type Refusal, refuse, scenarioNotFound } from '../../domain/executions/admission/admit.ts';
@@ -40,8 +39,8 @@ import { resourceOf } from '../resources.ts';
 import { refuseExecution } from './admission/begin.ts';
 import type { ExecutionDeps } from './deps.ts';
 import { type Execution, type FoundScenario, scenarioIdentity, scenarioOf } from './gather.ts';
-import { condition } from './running/running-status.ts';
-import { publish } from './status.ts';
+import { deniedKeys } from './open-point.ts';
+import { publishRequest } from './status.ts';
 
 type Deps = ExecutionDeps & Required<Pick<ExecutionDeps, 'inspection'>>;
 
@@ -133,9 +132,9 @@ async function open(
   return { ...moved, manifest: { ...moved.manifest, objects } };
 }
 
-const denialOf = ({ manifest: { leftOut, lacks = [] } }: OpenPoint, key: string): string | undefined =>
-  leftOut.some((left) => left.key === key && left.reason === 'AccessDenied')
-    ? lacks.filter(({ object }) => object === key).map(describeFinding)[0]
+const denialOf = ({ manifest }: OpenPoint, key: string): string | undefined =>
+  deniedKeys(manifest).has(key)
+    ? manifest.lacks?.filter(({ object }) => object === key).map(describeFinding)[0]
     : undefined;
 
 async function* pvcs(chosen: PointFacts, reading: Reading, signal: AbortSignal): AsyncIterable<Uint8Array> {
@@ -195,11 +194,7 @@ async function* diff(
   const digestsOf = ({ manifest }: State): ReadonlyMap<string, string> =>
     new Map(manifest.objects.map(({ key, digest }) => [key, digest]));
   const [left, right] = [digestsOf(earlier), digestsOf(later)];
-  const denied = new Set(
-    [earlier, later].flatMap(({ manifest }) =>
-      manifest.leftOut.flatMap(({ key, reason }) => (reason === 'AccessDenied' ? [key] : [])),
-    ),
-  );
+  const denied = deniedKeys(earlier.manifest).union(deniedKeys(later.manifest));
   for (const key of [...new Set([...left.keys(), ...right.keys()])].toSorted())
     if (left.get(key) !== right.get(key) && !denied.has(key))
       yield Buffer.from(objectDiff(key, earlier.object(key), await later.object(key)));
@@ -239,7 +234,7 @@ export async function offerInspection(
   deps: ExecutionDeps,
   signal: AbortSignal,
 ): Promise<Next> {
-  const { spec, status, object, generation } = execution;
+  const { spec, status, object } = execution;
   const { inspection, clock } = deps;
   if (inspection === undefined) throw new Error('only the operator can run an Inspect');
   if (spec.control?.cancelled === true)
@@ -257,21 +252,13 @@ export async function offerInspection(
   const state =
     delivery.state === 'offered' && elapsed(startedAt, now) > OFFER_TIMEOUT ? 'failed' : delivery.state;
   const results = {
-    offered: ['Running', 'Unknown', 'StepsRunning', `delivering ${what}`],
-    sent: ['Succeeded', 'True', 'Inspected', `delivered ${what}`],
-    failed: ['Failed', 'False', 'NotInspected', `cannot deliver ${what}: ${problem}`],
+    offered: ['Running', 'StepsRunning', `delivering ${what}`],
+    sent: ['Succeeded', 'Inspected', `delivered ${what}`],
+    failed: ['Failed', 'NotInspected', `cannot deliver ${what}: ${problem}`],
   } as const;
-  const [phase, isComplete, reason, message] = results[state === 'sending' ? 'offered' : state];
-  const complete = condition('Complete', isComplete, reason, message);
-  const next = {
-    phase,
-    message,
-    startedAt: toRfc3339(startedAt),
-    ...(phase === 'Running' ? { download: inspection.downloads.address } : { finishedAt: toRfc3339(now) }),
-    conditions: withConditions(status.conditions ?? [], [complete], generation, now),
-  };
-  await publish(execution, next, deps, signal);
-  return phase === 'Running' ? after(seconds(1)) : done;
+  const result = results[state === 'sending' ? 'offered' : state];
+  const download = result[0] === 'Running' && { download: inspection.downloads.address };
+  return publishRequest(execution, result, { startedAt: toRfc3339(startedAt), ...download }, deps, signal);
 }
 
 /** @throws KubeError */

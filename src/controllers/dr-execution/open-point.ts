@@ -164,16 +164,10 @@ export async function openIfPrompt(pass: Pass, signal: AbortSignal): Promise<Tra
 function assertStillPermitted({ manifest }: OpenPoint, { steps, plan }: ActWorld): void {
   const planned = new Set(steps.filter(({ kind }) => kind === 'Restore').map(subjectOf));
   const units = new Set(manifest.units.map(({ id }) => id));
-  const denied = manifest.leftOut.find(
-    ({ key, reason }) => reason === 'AccessDenied' && planned.has(key) && !units.has(key),
-  );
-  enforce(
-    denied && {
-      cause: `the regions' spec.access no longer allows restoring ${denied.key}`,
-      remedy: 'have the rule added again',
-    },
-    { name: plan.recoveryRegion },
-  );
+  const denied = [...deniedKeys(manifest)].find((key) => planned.has(key) && !units.has(key));
+  if (denied === undefined) return;
+  const cause = `the regions' spec.access no longer allows restoring ${denied}`;
+  enforce({ cause, remedy: 'have the rule added again' }, { name: plan.recoveryRegion });
 }
 
 const DEPARTURE_WITHOUT_STORE = seconds(30);
@@ -206,3 +200,6 @@ async function readDeparture(
   const request = { id: departure.recoveryPoint, what: DEPARTURE, read };
   return readInBackground(cache.point.departure, request, deps, signal);
 }
+
+export const deniedKeys = ({ leftOut }: Pick<OpenPoint['manifest'], 'leftOut'>): ReadonlySet<string> =>
+  new Set(leftOut.flatMap(({ key, reason }) => (reason === 'AccessDenied' ? key : [])));

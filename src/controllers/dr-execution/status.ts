@@ -12,17 +12,19 @@ import {
   drExecutionStatus,
   type StepStatus,
 } from '../../api/v1alpha1/dr-execution.ts';
-import type { EvidenceStatus } from '../../api/v1alpha1/dr-execution-report.ts';
 import type { DRExecutionReason } from '../../api/v1alpha1/reasons/dr-execution.ts';
-import { elapsed, type Millis, millis } from '../../domain/base/time.ts';
+import { withConditions } from '../../domain/base/conditions.ts';
+import { elapsed, type Millis, millis, seconds, toRfc3339 } from '../../domain/base/time.ts';
 import { spanOf } from '../../domain/executions/report/critical-path.ts';
 import { isEndPhase } from '../../domain/records/journal/ended.ts';
 import { withinSize } from '../../domain/records/journal/journal-size.ts';
 import { executionSummary, withSummary } from '../../domain/records/scenario/summary-conditions.ts';
+import { after, done, type Next } from '../../system/kube/controller/reconciler.ts';
 import { publishStatus } from '../resources.ts';
 import type { ExecutionDeps } from './deps.ts';
 import type { Execution } from './gather.ts';
 import { SUCCESS_REASONS } from './kinds/messages.ts';
+import { condition } from './running/running-status.ts';
 
 /**
  * Writes the status if it has changed, then records Events and metrics.
@@ -47,17 +49,25 @@ export async function publish(
   recordChanges(execution, status, deps);
 }
 
-/** Updates `status.evidence`, the only field that changes after an execution has ended. @throws KubeError */
-export function publishEvidence(
-  { object, status }: Pick<Execution, 'object' | 'status'>,
-  evidence: EvidenceStatus,
-  deps: Pick<ExecutionDeps, 'objective'>,
+const COMPLETE = { Running: 'Unknown', Succeeded: 'True', Failed: 'False' } as const;
+
+/** Publishes the state of a request that has no steps, and polls the request until it has ended. */
+export async function publishRequest(
+  execution: Execution,
+  [phase, reason, message]: readonly [keyof typeof COMPLETE, DRExecutionReason, string],
+  fields: DRExecutionStatus,
+  deps: ExecutionDeps,
   signal: AbortSignal,
-): Promise<void> {
-  return publishStatus(deps.objective, drExecutionKind, object, writable({ ...status, evidence }), signal);
+): Promise<Next> {
+  const now = deps.clock.now();
+  const complete = condition('Complete', COMPLETE[phase], reason, message);
+  const conditions = withConditions(execution.status.conditions ?? [], [complete], execution.generation, now);
+  const end = phase !== 'Running' && { finishedAt: toRfc3339(now) };
+  await publish(execution, { phase, message, ...fields, ...end, conditions }, deps, signal);
+  return phase === 'Running' ? after(seconds(1)) : done;
 }
 
-const writable = (status: DRExecutionStatus): DRExecutionStatus =>
+export const writable = (status: DRExecutionStatus): DRExecutionStatus =>
   withinSize(truncateToSchema(drExecutionStatus, status));
 
 /**

@@ -8,18 +8,14 @@ import type { Transfer } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import type { ConditionUpdate } from '../../domain/base/conditions.ts';
 import { type Instant, millis, minutes } from '../../domain/base/time.ts';
 import type { PastCaptures } from '../../domain/executions/protection/past-captures.ts';
-import { InvalidRulesError } from '../../domain/graph/user-rules/compile.ts';
 import type { Observed } from '../../domain/records/scenario/observed-problems.ts';
-import { PointDamagedError } from '../../replication/engine.ts';
-import { InvalidTransformsError } from '../../replication/points/transformed-point.ts';
 import { RUN_DEADLINE } from '../../system/kube/controller/controller-loop.ts';
 import type { Key } from '../../system/kube/controller/reconciler.ts';
 import { KubeError } from '../../system/kube/errors.ts';
-import { ScenarioTooLargeError } from '../../system/memory/size-limits.ts';
 import { describeError } from '../../system/runtime/log.ts';
 import { StoreError } from '../../system/store/store.ts';
 import type { BackgroundJobs, WorkerPool } from '../background-jobs.ts';
-import { MAX_READ_DURATION, ReadTimeoutError } from '../background-read.ts';
+import { isPermanentError, MAX_READ_DURATION } from '../background-read.ts';
 import type { RegionOrder } from '../region-order.ts';
 import type { CaptureOutcome } from './capture/outcome.ts';
 import type { Decision } from './decide.ts';
@@ -105,13 +101,6 @@ export interface Feature<
 
 /** Formats an error from a background job for a condition. Expected errors keep their own message. */
 export function explainFailure(error: unknown): string {
-  const isExpected =
-    error instanceof KubeError ||
-    error instanceof StoreError ||
-    error instanceof ReadTimeoutError ||
-    error instanceof PointDamagedError ||
-    error instanceof ScenarioTooLargeError ||
-    error instanceof InvalidRulesError ||
-    error instanceof InvalidTransformsError;
+  const isExpected = error instanceof KubeError || error instanceof StoreError || isPermanentError(error);
   return isExpected ? error.message : `internal error, see the operator's log: ${describeError(error)}`;
 }

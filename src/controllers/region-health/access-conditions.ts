@@ -4,7 +4,7 @@
  */
 
 import type { RegionHealthReason } from '../../api/v1alpha1/reasons/region-health.ts';
-import type { ConditionUpdate } from '../../domain/base/conditions.ts';
+import { type ConditionUpdate, conditionUpdate } from '../../domain/base/conditions.ts';
 import { elapsed, type Instant, minutes, toRfc3339 } from '../../domain/base/time.ts';
 import type { CredentialsExpiry } from '../../system/kube/client/certificates.ts';
 import { gkeEndpointHint } from '../../system/kube/regions/region-access.ts';
@@ -15,12 +15,7 @@ export interface Update extends ConditionUpdate {
   readonly reason: RegionHealthReason;
 }
 
-export const update = (
-  type: string,
-  status: Update['status'],
-  reason: RegionHealthReason,
-  message: string,
-): Update => ({ type, status, reason, message });
+export const update = conditionUpdate<RegionHealthReason>;
 
 export function accessConditions(
   results: RegionCheckResults,

@@ -12,7 +12,7 @@ import { type ObservedOutage, outageIn } from '../../domain/executions/health/ob
 import type { ProbeHistory } from '../../domain/executions/health/probe-history.ts';
 import type { ClusterIdentity } from './control-plane.ts';
 import type { ValidSubject } from './gather.ts';
-import { type PassedProbes, passedProbesFromStatus } from './passed-probes.ts';
+import type { PassedProbes } from './passed-probes.ts';
 
 export interface RegionCache {
   /** The UID of the RegionHealth. An object recreated under the same name gets a new cache. */
@@ -69,7 +69,7 @@ export function cacheFromStatus(subject: Subject, observer: string): RegionCache
     region: spec.region,
     health: resume(own?.verdict),
     probes: new Map(),
-    proofs: passedProbesFromStatus(subject.status),
+    proofs: status.provenProbes ?? [],
     lastServed: status.lastServedAt === undefined ? undefined : fromRfc3339(status.lastServedAt),
     outage: outageIn(status),
     zones: discovered ? (status.zones ?? []).map((zone) => zone.name) : [],

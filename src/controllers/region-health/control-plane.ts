@@ -13,7 +13,7 @@ import { readClusterUid } from '../../system/kube/cluster-uid.ts';
 import { KubeError, type KubeErrorCode } from '../../system/kube/errors.ts';
 import { unlessForbidden } from '../../system/kube/requests.ts';
 import { NODES, PODS } from '../../system/kube/resource-types.ts';
-import { DeadlineExceededError, linkAbort, withDeadline } from '../../system/runtime/deadline.ts';
+import { DeadlineExceededError, scopedAbort, withDeadline } from '../../system/runtime/deadline.ts';
 
 /**
  * A watch that has been idle for longer may be broken, so the nodes are listed instead. API servers send no bookmarks
@@ -37,16 +37,11 @@ export interface NodeWatch {
  * Starts at once; ends with `stop()`, or when `lifetime` aborts.
  */
 export function watchNodes(cluster: Cluster, lifetime: AbortSignal): NodeWatch {
-  const stopped = new AbortController();
-  const unlink = linkAbort(lifetime, stopped);
-  const stop = (): void => {
-    unlink();
-    stopped.abort(new Error('the node watch for this region was stopped'));
-  };
+  const stopped = scopedAbort(lifetime);
   const informer = cluster.informer(NODES, { transform: trimNode }, stopped.signal);
   return {
     cluster,
-    stop,
+    stop: () => stopped[Symbol.dispose](),
     uid: uidOnce(cluster),
     nodes: async (signal) => {
       const staleness = informer.staleness();

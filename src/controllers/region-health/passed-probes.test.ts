@@ -4,8 +4,9 @@ import { expect, test } from 'vitest';
 import { partialCluster } from '../../../test/support/region.ts';
 import { arrayAt, textAt } from '../../api/fields.ts';
 import { toObject } from '../../system/kube/client/wire.ts';
+import { cacheFromStatus } from './cache.ts';
 import { readSubject } from './gather.ts';
-import { passedProbesFromStatus, passedProbesStatus, passRecordOf } from './passed-probes.ts';
+import { passRecordOf } from './passed-probes.ts';
 
 const released = new URL(
   '../../../test/fixtures/released/b1b6eeb1/defaults/regionhealth.yaml',
@@ -19,11 +20,9 @@ test('after an upgrade, the probes that have passed are still known', async () =
   const subject = await readSubject({ name: 'eu-west' }, objective, new AbortController().signal);
   if (subject.kind !== 'valid') throw new Error(`the region is ${subject.kind}`);
 
-  const proofs = passedProbesFromStatus(subject.status);
+  const proofs = cacheFromStatus(subject, 'operator').proofs;
 
   expect(subject.probes.map((probe) => passRecordOf(proofs, probe))).toEqual(['passed', 'passed', 'passed']);
   const [probe] = subject.probes;
   expect(probe && passRecordOf(proofs, { ...probe, asked: 'something else' })).toBe('changed');
-  const noted = { provenProbes: passedProbesStatus(proofs) };
-  expect(passedProbesFromStatus(noted)).toEqual(proofs);
 });

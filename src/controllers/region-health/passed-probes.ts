@@ -6,14 +6,11 @@ import type { RegionHealthStatus } from '../../api/v1alpha1/region-health.ts';
 import type { ProbePassRecord } from '../../domain/executions/health/probe-history.ts';
 import type { PlannedProbe } from './probe-plan.ts';
 
-/** Maps a probe's name to the digest of its target when it last passed. */
-export type PassedProbes = ReadonlyMap<string, string>;
-
-export const passedProbesFromStatus = ({ provenProbes = [] }: RegionHealthStatus): PassedProbes =>
-  new Map(provenProbes.map(({ name, asked }) => [name, asked]));
+/** The name of each probe that has passed, with the digest of its target when it last did. */
+export type PassedProbes = NonNullable<RegionHealthStatus['provenProbes']>;
 
 export function passRecordOf(proofs: PassedProbes, { name, asked }: PlannedProbe): ProbePassRecord {
-  const proven = proofs.get(name);
+  const proven = proofs.find((one) => one.name === name)?.asked;
   if (proven === undefined) return 'none';
   return proven === asked ? 'passed' : 'changed';
 }
@@ -23,13 +20,7 @@ export function updatePassedProbes(
   before: PassedProbes,
   results: readonly { readonly probe: PlannedProbe; readonly outcome: { readonly kind: string } }[],
 ): PassedProbes {
-  return new Map(
-    results.flatMap(({ probe: { name, asked }, outcome }) => {
-      const proven = outcome.kind === 'passed' ? asked : before.get(name);
-      return proven === undefined ? [] : [[name, proven]];
-    }),
+  return results.flatMap(({ probe: { name, asked }, outcome }) =>
+    outcome.kind === 'passed' ? { name, asked } : (before.find((one) => one.name === name) ?? []),
   );
 }
-
-export const passedProbesStatus = (proofs: PassedProbes): NonNullable<RegionHealthStatus['provenProbes']> =>
-  [...proofs].map(([name, asked]) => ({ name, asked }));

@@ -31,7 +31,6 @@ import { accessConditions, type Update, update } from './access-conditions.ts';
 import { MAX_ZONES, QUORATE, type QuorumDecision } from './collect-votes.ts';
 import type { Decision } from './decide.ts';
 import type { RegionCheckResults, ValidSubject } from './gather.ts';
-import { passedProbesStatus } from './passed-probes.ts';
 
 type ZoneStatus = NonNullable<RegionHealthStatus['zones']>[number];
 
@@ -76,7 +75,7 @@ export function statusOf(
     zonesFailed: raw.zonesFailed,
     zonesTotal: raw.zones.length,
     zonesHealthy: `${healthy}/${raw.zones.length}`,
-    provenProbes: passedProbesStatus(cache.proofs),
+    provenProbes: cache.proofs,
     operator,
     scenariosIn: admitted(subject.spec, accessPolicy),
     clusterUid: cache.cluster?.uid,

@@ -12,6 +12,14 @@ export interface ConditionUpdate {
   readonly observedGeneration?: number | undefined;
 }
 
+/** Each kind instantiates this with the reasons of its catalogue. */
+export const conditionUpdate = <Reason extends string, Type extends string = string>(
+  type: Type,
+  status: ConditionUpdate['status'],
+  reason: Reason,
+  message: string,
+): ConditionUpdate & { readonly type: Type; readonly reason: Reason } => ({ type, status, reason, message });
+
 /**
  * Applies updates to conditions. `lastTransitionTime` changes only when the status does. The order is preserved, and
  * conditions without an update are unchanged.

@@ -237,10 +237,7 @@ export async function requestService(
   }
 }
 
-interface Endpoint {
-  readonly host: string;
-  readonly port: number;
-}
+type Endpoint = Pick<HelperRequest, 'host' | 'port'>;
 
 /** Chooses a Pod as the API server does, which also works for a headless Service. @throws KubeError */
 async function readyEndpoint(

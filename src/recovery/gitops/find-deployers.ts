@@ -15,7 +15,7 @@ import {
 import { describeTracker, type Tracker, trackerOf } from '../../domain/graph/gitops/tracking.ts';
 import { isServiceOrWorkload } from '../../domain/records/journal/conflicts.ts';
 import type { OpenPoint } from '../../replication/engine.ts';
-import type { Cluster, ResourceType } from '../../system/kube/cluster.ts';
+import type { ResourceType } from '../../system/kube/cluster.ts';
 import { findOne, MAX_PARALLEL_REQUESTS } from '../../system/kube/requests.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';
 import {
@@ -111,11 +111,17 @@ async function trackedObjects(
 }
 
 async function deployersOf(
-  { tracker, title, deployed }: Tracked,
+  { tracker: { kind, namespace, name }, title, deployed }: Tracked,
   host: DeployerHost,
   signal: AbortSignal,
 ): Promise<readonly FoundDeployer[]> {
-  return (await deployersNamed(tracker, host.cluster, signal)).flatMap(({ type, object }) => {
+  const type =
+    kind === 'Helm' ? undefined : await host.cluster.typeFor({ group: DEPLOYER_GROUPS[kind], kind }, signal);
+  if (type === undefined) return [];
+  // Lists instead of reading by name, because an Application's tracking mark usually lacks its namespace.
+  const { items } = await host.cluster.list(type, { fieldSelector: `metadata.name=${name}` }, signal);
+  return items.flatMap((object) => {
+    if (namespace !== undefined && object.metadata.namespace !== namespace) return [];
     const own = deployed.filter(({ captured }) => deploysTo(object, host) && deploys(object, captured));
     return own.length === 0 ? [] : [{ host, type, object, title, undoes: firstUndone(object, own) }];
   });
@@ -130,15 +136,4 @@ function firstUndone(deployer: KubeObject, deployed: readonly Deployed[]): Found
   const pvc = deployed.find(({ captured }) => captured.kind === 'PersistentVolumeClaim');
   const [first, sync] = [pvc ?? deployed[0], syncInterference(deployer, pvc !== undefined)];
   return first && sync && { ...sync, key: objectKey(first.captured) };
-}
-
-/** Lists instead of reading by name, because an Application's tracking mark usually lacks its namespace. */
-async function deployersNamed({ kind, namespace, name }: Tracker, cluster: Cluster, signal: AbortSignal) {
-  const type =
-    kind === 'Helm' ? undefined : await cluster.typeFor({ group: DEPLOYER_GROUPS[kind], kind }, signal);
-  if (type === undefined) return [];
-  const { items } = await cluster.list(type, { fieldSelector: `metadata.name=${name}` }, signal);
-  return items
-    .filter(({ metadata }) => namespace === undefined || metadata.namespace === namespace)
-    .map((object) => ({ type, object }));
 }

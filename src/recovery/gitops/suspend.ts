@@ -10,13 +10,18 @@ import {
   applicationSetOf,
   DEPLOYER_GROUPS,
   deploysTo,
+  HOOK_FINALIZER,
+  hasHadPods,
   isSuspended,
   resumeCommand,
   resumption,
   suspension,
 } from '../../domain/graph/gitops/deployers.ts';
+import { describeTracker, trackerOf } from '../../domain/graph/gitops/tracking.ts';
 import type { ScenarioName } from '../../replication/scenario.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
+import { listIn, removeExactly } from '../../system/kube/requests.ts';
+import { JOBS } from '../../system/kube/resource-types.ts';
 import type { DeployerHost } from './deployer-hosts.ts';
 import type { FoundDeployer } from './find-deployers.ts';
 
@@ -120,4 +125,29 @@ async function labelledDeployers(labelSelector: string, host: DeployerHost, sign
       if (deploysTo(object, host)) found.push({ type, object });
   }
   return found;
+}
+
+/**
+ * Cleans up after the Argo CD syncs that a suspension has cancelled. Hook Jobs lose their finalizer, and those that never
+ * had a Pod are deleted: they would run an earlier release's hook on the restored data, or block the next sync. Idempotent.
+ * @param titles of the suspended Applications
+ * @throws KubeError
+ */
+export async function releaseHooks(
+  cluster: Cluster,
+  namespaces: readonly string[],
+  titles: readonly string[],
+  signal: AbortSignal,
+): Promise<void> {
+  if (titles.length === 0) return;
+  for (const job of await listIn(cluster, JOBS, { namespaces }, signal)) {
+    const { finalizers = [], uid } = job.metadata;
+    const tracker = trackerOf(job);
+    const isCancelled = tracker !== undefined && titles.includes(describeTracker(tracker));
+    if (!isCancelled || !finalizers.includes(HOOK_FINALIZER)) continue;
+    // The finalizer goes last, because a retry finds the Job by it.
+    if (!hasHadPods(job)) await removeExactly(cluster, JOBS, job, signal);
+    const metadata = { uid, finalizers: finalizers.filter((name) => name !== HOOK_FINALIZER) };
+    await cluster.mergePatch(JOBS, job.metadata, { metadata }, signal);
+  }
 }

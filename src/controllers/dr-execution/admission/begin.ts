@@ -7,6 +7,7 @@
  * pass starts over. An automatic execution also stays Pending while it is blocked by a transient condition.
  */
 
+import { withConditions } from '../../../domain/base/conditions.ts';
 import { firstFew } from '../../../domain/base/first-few.ts';
 import {
   elapsed,
@@ -40,13 +41,13 @@ import { RELEASE_SERIES } from '../../../system/version.ts';
 import { readInBackground } from '../../background-read.ts';
 import { hasFinalizer } from '../../resources.ts';
 import { type AdmissionState, type Cache, endAdmission } from '../cache.ts';
-import { refusedStatus, startedStatus, type Waiting, waitingStatus } from '../decide.ts';
+import { refusedStatus, startedStatus, type Waiting } from '../decide.ts';
 import type { ExecutionDeps } from '../deps.ts';
 import { type Execution, gather, scenarioIdentity } from '../gather.ts';
 import type { Planned } from '../kinds/kind.ts';
 import { addMoveFinalizers } from '../move/finalizers.ts';
 import { readPoint, reasonOf, waitingFor, waitingToRead } from '../open-point.ts';
-import { requestOf } from '../running/running-status.ts';
+import { condition, requestOf } from '../running/running-status.ts';
 import { publish } from '../status.ts';
 import { regionalCopyWarnings, withRegionalCopy } from '../store-or-region.ts';
 import { decideAdmission, referToOtherPoint } from './admission.ts';
@@ -128,8 +129,16 @@ export async function keepPending(
   deps: ExecutionDeps,
   signal: AbortSignal,
 ): Promise<Next> {
-  await publish(execution, waitingStatus(execution, waiting, now), deps, signal);
-  return after(waiting.retryAfter);
+  const { reason, message, waitsFor, retryAfter } = waiting;
+  const admitted = condition('Admitted', 'Unknown', reason, message);
+  const conditions = withConditions(execution.status.conditions ?? [], [admitted], execution.generation, now);
+  await publish(
+    execution,
+    { phase: 'Pending', message, conditions, ...(waitsFor && { waitsFor }) },
+    deps,
+    signal,
+  );
+  return after(retryAfter);
 }
 
 /** Ends the execution as Refused. It has changed nothing. */

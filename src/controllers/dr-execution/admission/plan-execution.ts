@@ -20,6 +20,7 @@ import type { OpenPoint } from '../../../replication/engine.ts';
 import { chosenPoint, renamedBy } from '../../../replication/points/wanted-point.ts';
 import type { Planned } from '../kinds/kind.ts';
 import { requestedKind } from '../kinds/kinds.ts';
+import { deniedKeys } from '../open-point.ts';
 import type { AdmissionWorld } from './gather-admission.ts';
 
 export type Admitted = Extract<Admission, { kind: 'admitted' }>;
@@ -60,9 +61,7 @@ function refusalOf(
     return refuse('NoVerifiedRecoveryPoint', message);
   }
   const renamed = renamedBy(spec.replication.transforms);
-  const denied = new Set(
-    permitted.leftOut.flatMap(({ key, reason }) => (reason === 'AccessDenied' ? [key] : [])),
-  );
+  const denied = deniedKeys(permitted);
   // An execution that may restore nothing, or not what it names, must not succeed.
   const needed = permitted.objects.length === 0 ? [...denied] : namedIn(objects, opened, renamed);
   const lacking = permitted.lacks?.find(({ object }) => denied.has(object) && needed.includes(object));

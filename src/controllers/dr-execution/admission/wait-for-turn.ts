@@ -7,12 +7,11 @@ import { isAutomatic } from '../../../domain/executions/admission/admit.ts';
 import { recoveringScenarios, verdictsOf } from '../../../domain/executions/failover-queue/snapshot.ts';
 import { activeRegionOf } from '../../../domain/records/scenario/facts.ts';
 import { awaitedScenario } from '../../../domain/views/region/awaited.ts';
-import { after, keyText, type Next } from '../../../system/kube/controller/reconciler.ts';
+import { keyText } from '../../../system/kube/controller/reconciler.ts';
 import { SCHEDULED_LABEL } from '../../executions.ts';
-import { type Waiting, waitingStatus } from '../decide.ts';
+import type { Waiting } from '../decide.ts';
 import type { ExecutionDeps } from '../deps.ts';
 import type { Execution } from '../gather.ts';
-import { publish } from '../status.ts';
 
 /**
  * Many scenarios are due at the same time, and their restores take capacity in regions that have other work. A manually
@@ -44,13 +43,9 @@ export function createDrTestSlots() {
 
 /**
  * Keeps a failover Pending while a scenario that comes first is recovered, so that none of its timeouts runs.
- * @returns undefined if the execution may go on to its admission. @throws KubeError
+ * @returns undefined if the execution may go on to its admission.
  */
-export async function awaitDependency(
-  execution: Execution,
-  deps: ExecutionDeps,
-  signal: AbortSignal,
-): Promise<Next | undefined> {
+export function awaitedDependency(execution: Execution, deps: ExecutionDeps): Waiting | undefined {
   const { namespace, spec, object } = execution;
   const { region, clock } = deps;
   // A group orders its own members.
@@ -83,8 +78,5 @@ export async function awaitDependency(
   const retryAfter = seconds(1 + order.size / 200);
   const waitsFor = awaited.key.startsWith(`${namespace}/`) ? awaited.key : 'a scenario in another namespace';
   const message = `waiting for the failover of ${waitsFor} (${awaited.evidence}). To start without it: kubectl dr failover ${spec.scenario} -n ${namespace} --skip-preflight`;
-  const waiting = { kind: 'waiting', reason: 'WaitsForDependency', message, retryAfter } as const;
-  const status = waitingStatus(execution, waiting, clock.now());
-  await publish(execution, { ...status, waitsFor }, deps, signal);
-  return after(retryAfter);
+  return { kind: 'waiting', reason: 'WaitsForDependency', message, retryAfter, waitsFor };
 }

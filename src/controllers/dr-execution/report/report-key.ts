@@ -4,10 +4,10 @@
  */
 
 import { textAt } from '../../../api/fields.ts';
-import type { Cluster } from '../../../system/kube/cluster.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
 import { createIfAbsent, secretReader } from '../../../system/kube/requests.ts';
 import { type KeyTexts, readPrivateKey, type SigningKey } from '../../../system/signing/keys.ts';
+import type { Deps } from '../../deps.ts';
 
 export const REPORT_KEY_SECRET = 'antipode-report-key';
 const PRIVATE = 'private.pem';
@@ -19,10 +19,7 @@ export class ReportKeyError extends Error {
   readonly code = 'ReportKeyUnusable';
 }
 
-export interface ReportKeyDeps {
-  readonly objective: Cluster;
-  /** The operator's namespace. */
-  readonly namespace: string;
+export interface ReportKeyDeps extends Deps<'objective' | 'namespace'> {
   readonly makeKeyPair: () => KeyTexts;
 }
 

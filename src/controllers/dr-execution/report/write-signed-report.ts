@@ -27,12 +27,12 @@ import { done, type Reconcile } from '../../../system/kube/controller/reconciler
 import { isKubeError, KubeError } from '../../../system/kube/errors.ts';
 import { CONFIG_MAPS } from '../../../system/kube/resource-types.ts';
 import { type Store, StoreError } from '../../../system/store/store.ts';
-import { applyConfigMap, ownerReference, resourceOf } from '../../resources.ts';
+import { applyConfigMap, ownerReference, publishStatus, resourceOf } from '../../resources.ts';
 import { hasReportedRun } from '../admission/earlier-run.ts';
 import { type Execution, scenarioOf } from '../gather.ts';
 import { reportSpecOf } from '../group/group-status.ts';
 import { scenarioOfStep } from '../group/members.ts';
-import { publishEvidence } from '../status.ts';
+import { writable } from '../status.ts';
 import { type ReportKeyDeps, ReportKeyError, reportKey } from './report-key.ts';
 
 export interface EvidenceDeps extends ReportKeyDeps {
@@ -50,7 +50,9 @@ export function evidenceReconciler(deps: EvidenceDeps): Reconcile {
     const parsed = parseResource(object, drExecutionKind);
     const { status } = parsed;
     if (status.evidence?.state !== 'Waiting') return done;
-    const setEvidence = (evidence: EvidenceStatus) => publishEvidence(parsed, evidence, deps, signal);
+    // This is the only field that changes after an execution has ended.
+    const setEvidence = (evidence: EvidenceStatus) =>
+      publishStatus(deps.objective, drExecutionKind, object, writable({ ...status, evidence }), signal);
     const { name, namespace = '' } = object.metadata;
     const execution = parsed.kind === 'valid' ? { ...parsed, namespace, name } : undefined;
     const place = execution && (await storeSpecOf(execution, deps, signal));

@@ -9,7 +9,6 @@ import type { Findings } from '../../../api/v1alpha1/dr-execution-report.ts';
 import { formatDuration, type Millis, millis, seconds, type Tick } from '../../../domain/base/time.ts';
 import { MAX_CONCURRENT_UNITS } from '../../../domain/executions/concurrency.ts';
 import { mergeFindings } from '../../../domain/executions/findings.ts';
-import { InvalidRulesError } from '../../../domain/graph/user-rules/compile.ts';
 import {
   batchTime,
   plannedMovePoll,
@@ -18,15 +17,12 @@ import {
   WATCHED_POLL_INTERVAL,
 } from '../../../domain/records/journal/pacing.ts';
 import { backoffBefore, type Observation, runningSteps } from '../../../domain/records/journal/reducer.ts';
-import { PointDamagedError } from '../../../replication/engine.ts';
-import { InvalidTransformsError } from '../../../replication/points/transformed-point.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { keyText } from '../../../system/kube/controller/reconciler.ts';
-import { ScenarioTooLargeError } from '../../../system/memory/size-limits.ts';
 import { classifyFailure } from '../../../system/request-outcome.ts';
 import { waitAtMost, withinDeadline } from '../../../system/runtime/deadline.ts';
 import { describeError } from '../../../system/runtime/log.ts';
-import { ReadTimeoutError } from '../../background-read.ts';
+import { isPermanentError } from '../../background-read.ts';
 import { ageOf, type Cache, endWatches, type StepState, stepState } from '../cache.ts';
 import type { Pass, StepContext } from '../steps/step.ts';
 import { STEPS } from '../steps/steps.ts';
@@ -103,7 +99,7 @@ export async function act(
   } finally {
     isPassOver = true;
   }
-  const replanning = world.steps.filter(({ kind }) => STEPS[kind].replacesJournal).map(({ id }) => id);
+  const replanning = world.steps.filter(({ kind }) => STEPS[kind].replacesJournal);
   await runs.settle(replanning, signal);
   return runs.collect();
 }
@@ -161,10 +157,3 @@ async function observe(context: StepContext, signal: AbortSignal): Promise<Obser
 /** Work done before the deadline is kept, so the next attempt gets further. */
 const describeSlowStep = (where: string): string =>
   `${where} did not complete the step within ${formatDuration(EFFECT_DEADLINE)}; retrying. Check why ${where} is slow`;
-
-const isPermanentError = (error: unknown): error is Error =>
-  error instanceof PointDamagedError ||
-  error instanceof ReadTimeoutError ||
-  error instanceof ScenarioTooLargeError ||
-  error instanceof InvalidRulesError ||
-  error instanceof InvalidTransformsError;

@@ -75,10 +75,12 @@ export function createHookRuns({ hooks, executions, clock }: HookRunsDeps) {
   const steps = new Map<string, Map<string, Attempts>>();
   const queues: JobQueues = { queue: hooks, callers: { add: (name) => executions.add(executionOf(name)) } };
   const jobs = createBackgroundJobs<HookJob, readonly HookOutcome[]>(queues, {
-    work: async (job, outcomes, signal) =>
-      outcomes === undefined || isDue(job.tries, outcomes, clock.tick())
-        ? tryOnce(job, clock, signal)
-        : outcomes,
+    work: async (job, outcomes, signal) => {
+      const { endedAt, pause = INITIAL_BACKOFF } = job.tries;
+      const mayRetry = outcomes?.some((outcome) => outcome.kind === 'failed' && outcome.again) === true;
+      const isDue = outcomes === undefined || (mayRetry && between(endedAt, clock.tick()) >= pause);
+      return isDue ? tryOnce(job, clock, signal) : outcomes;
+    },
   });
   return {
     /**
@@ -106,13 +108,6 @@ export function createHookRuns({ hooks, executions, clock }: HookRunsDeps) {
     reconcile: jobs.reconcile,
   };
 }
-
-const isDue = (
-  { endedAt, pause = INITIAL_BACKOFF }: Attempts,
-  outcomes: readonly HookOutcome[],
-  now: Tick,
-): boolean =>
-  outcomes.some((outcome) => outcome.kind === 'failed' && outcome.again) && between(endedAt, now) >= pause;
 
 async function tryOnce(
   { hooks, target, tries }: HookJob,

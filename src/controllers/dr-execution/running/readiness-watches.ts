@@ -10,7 +10,7 @@ import type { Cluster, Informer, ResourceType } from '../../../system/kube/clust
 import { sharedClient } from '../../../system/kube/confined-cluster.ts';
 import { type Key, keyText } from '../../../system/kube/controller/reconciler.ts';
 import { compareVersions } from '../../../system/kube/resource-version.ts';
-import { FINISHED, linkAbort } from '../../../system/runtime/deadline.ts';
+import { scopedAbort } from '../../../system/runtime/deadline.ts';
 
 export interface WatchRequest {
   readonly cluster: Cluster;
@@ -44,8 +44,7 @@ interface KindWatch {
 export function createReadinessWatches(clock: Clock, lifetime: AbortSignal) {
   const watches = new WeakMap<Cluster, Map<string, KindWatch>>();
   const startWatch = (cluster: Cluster, type: ResourceType, onStopped: () => void): KindWatch => {
-    const stop = new AbortController();
-    const unfollow = linkAbort(lifetime, stop);
+    const stop = scopedAbort(lifetime);
     const subscribers: KindWatch['subscribers'] = new Map();
     const onChange = (key: Key): void => {
       for (const check of subscribers.get(keyText(key)) ?? []) check();
@@ -54,8 +53,7 @@ export function createReadinessWatches(clock: Clock, lifetime: AbortSignal) {
       do await clock.sleep(IDLE_TIME, stop.signal);
       while (subscribers.size > 0);
       onStopped();
-      unfollow();
-      stop.abort(FINISHED);
+      stop[Symbol.dispose]();
     };
     // Rejects only when the lifetime ends, which also stops the informer.
     stopWhenIdle().catch(() => undefined);

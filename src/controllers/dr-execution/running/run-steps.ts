@@ -37,10 +37,7 @@ export async function runSteps(pass: Pass, isRetry: boolean, signal: AbortSignal
   if (!journal.steps.some(({ id, phase }) => phase !== 'Running' && runs.has(id))) return journal;
   // A cancellation, skip or rollback would end a step in the middle of its run. That run could switch a DNS record or
   // start a workload afterwards, so wait for it and decide again.
-  await runs.settle(
-    running.map(({ id }) => id),
-    signal,
-  );
+  await runs.settle(running, signal);
   return nextJournal(pass, new Map([...observations, ...runs.collect()]), isRetry);
 }
 

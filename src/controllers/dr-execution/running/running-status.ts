@@ -3,7 +3,7 @@ import { truncate } from '../../../api/truncate.ts';
 import type { DRExecutionStatus, StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import type { Control } from '../../../api/v1alpha1/dr-execution-control.ts';
 import type { DRExecutionReason } from '../../../api/v1alpha1/reasons/dr-execution.ts';
-import { type ConditionUpdate, findCondition, withConditions } from '../../../domain/base/conditions.ts';
+import { conditionUpdate, findCondition, withConditions } from '../../../domain/base/conditions.ts';
 import { firstFew } from '../../../domain/base/first-few.ts';
 import type { Instant } from '../../../domain/base/time.ts';
 import type { Request } from '../../../domain/records/journal/control.ts';
@@ -14,12 +14,7 @@ import { describeStep } from '../../../domain/records/journal/step-kinds.ts';
 /** The schema's limit for `status.message`. */
 export const MAX_STATUS_MESSAGE = 4096;
 
-export const condition = (
-  type: 'Admitted' | 'Complete' | 'Serving',
-  status: ConditionUpdate['status'],
-  reason: DRExecutionReason,
-  message: string,
-): ConditionUpdate => ({ type, status, reason, message });
+export const condition = conditionUpdate<DRExecutionReason, 'Admitted' | 'Complete' | 'Serving'>;
 
 /** Converts `spec.control` into a request for the reducer. */
 export const requestOf = (plan: ExecutionPlan, control: Control | undefined): Request => ({

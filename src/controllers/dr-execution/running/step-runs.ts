@@ -46,8 +46,8 @@ export function createStepRuns() {
     /** The number of runs that have not ended. */
     active: (): number => runs.size,
     /** Waits for the runs of these steps to end. @throws the signal's reason */
-    async settle(ids: readonly string[], signal: AbortSignal): Promise<void> {
-      await orAborted(Promise.all(ids.flatMap((id) => runs.get(id)?.ended ?? [])), signal);
+    async settle(steps: readonly { readonly id: string }[], signal: AbortSignal): Promise<void> {
+      await orAborted(Promise.all(steps.flatMap(({ id }) => runs.get(id)?.ended ?? [])), signal);
     },
     /** Returns the observations of the runs that have ended, once. */
     collect(): ReadonlyMap<string, Observation> {

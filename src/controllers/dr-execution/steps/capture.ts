@@ -17,11 +17,12 @@ import { readSpared } from '../../../recovery/fencing/fence.ts';
 import { isolatedPods } from '../../../recovery/fencing/isolate-pods.ts';
 import { livePods } from '../../../recovery/fencing/stop-pods.ts';
 import { captureObstacle } from '../../../recovery/pvc-restore/unsettled.ts';
-import { type OpenPoint, PointDamagedError } from '../../../replication/engine.ts';
+import type { OpenPoint } from '../../../replication/engine.ts';
 import { summaryOf } from '../../../replication/points/list.ts';
 import { withRunningTemplates } from '../../../replication/points/point-to-restore.ts';
 import { outcomeOf } from '../../../system/request-outcome.ts';
 import { cancelRead, readInBackground } from '../../background-read.ts';
+import { unlessDamaged } from '../../departure-point.ts';
 import { refusedCapture } from '../../dr-scenario/capture/capture-with-spec.ts';
 import { judgeCapture } from '../../dr-scenario/capture/hold-deleted-objects.ts';
 import { executionsOf } from '../../executions.ts';
@@ -124,6 +125,7 @@ async function takeFinalCapture(
   const inStore = inStoreOf(world.acceptedSpec, world.plan.store);
   const target = deps.clusters.region(world.plan.recoveryRegion);
   const recovery = target.kind === 'available' ? target.cluster : undefined;
+  // The failover may have opened the point from its regional copy, so the store's may be damaged.
   const lastGood = step.optional
     ? await stored.open(world.plan.recoveryPoint, signal).catch(unlessDamaged)
     : undefined;
@@ -180,11 +182,6 @@ async function takeFinalCapture(
     spec.replication.volumes.mover?.fullReadOnMove === false &&
     manifest.volumes?.some(({ restic }) => restic !== undefined) === true;
   return { kind: 'copied', point, trustsTimestamps };
-}
-
-/** The failover may have opened the point from its regional copy. */
-function unlessDamaged(error: unknown): undefined {
-  if (!(error instanceof PointDamagedError)) throw error;
 }
 
 function regressionOf(lastGood: OpenPoint, final: OpenPoint): string | undefined {

@@ -22,11 +22,11 @@ import {
 import { type FoundDeployer, visitDeployers } from '../../../recovery/gitops/find-deployers.ts';
 import {
   isSuspendedByUser,
+  releaseHooks,
   resumeDeployers,
   suspendDeployer,
   suspensionLabel,
 } from '../../../recovery/gitops/suspend.ts';
-import { releaseHooks } from '../../../recovery/gitops/sync-hooks.ts';
 import { classifyFailure } from '../../../system/request-outcome.ts';
 import { regionFacts } from '../gather.ts';
 import { inRegion, type RestoreContext } from './in-region.ts';

@@ -38,7 +38,7 @@ import { inRegion, type RestoreContext } from './in-region.ts';
 import { nudgePodSets, ownedPods, startOwnedWorkloads } from './owned-pods.ts';
 import { manifestEntry, readinessContext } from './readiness-context.ts';
 import { verifyPvcs } from './restored-pvcs.ts';
-import { finishUnit, prepareUnit } from './startup.ts';
+import { finishUnit, type Progress, prepareUnit } from './startup.ts';
 import type { StepActions } from './step.ts';
 import { applyInTurn } from './throttle-workloads.ts';
 import { awaiting, describeUnapplied, isUnapplied, joinMessages, type Unapplied } from './unapplied.ts';
@@ -170,23 +170,15 @@ async function awaitReady(unit: string, context: RestoreContext, signal: AbortSi
 }
 
 /** A PVC with replicated data is ready once the data is verified, or when it is only waiting for a Pod. */
-async function withVolumeData(
-  states: readonly ObjectState[],
-  context: RestoreContext,
-  signal: AbortSignal,
-): Promise<readonly ObjectState[]> {
-  const keys = states.map(({ key }) => key).filter(isPvcKey);
-  const evidence = await verifyPvcs(keys, context, signal);
-  return states.map((current) => {
-    const state = dataState(evidence.get(current.key));
-    return state === undefined ? current : { key: current.key, state };
-  });
-}
-
-function dataState(evidence: PvcDataState | undefined): Readiness | undefined {
-  if (evidence === undefined || evidence.kind === 'kept' || evidence.kind === 'empty') return undefined;
-  if (evidence.kind === 'proven' || evidence.kind === 'waits-for-pod') return { kind: 'ready' };
-  return { kind: evidence.kind === 'pending' ? 'progressing' : 'failed', message: evidence.message };
+function withVolumeData(current: ObjectState, evidence: PvcDataState | undefined): ObjectState {
+  const { key } = current;
+  if (evidence === undefined || evidence.kind === 'kept' || evidence.kind === 'empty') return current;
+  if (evidence.kind === 'proven' || evidence.kind === 'waits-for-pod')
+    return { key, state: { kind: 'ready' } };
+  return {
+    key,
+    state: { kind: evidence.kind === 'pending' ? 'progressing' : 'failed', message: evidence.message },
+  };
 }
 
 /** Permanent failures take precedence. Objects that a controller has yet to create are polled without backoff. */
@@ -315,8 +307,9 @@ async function conclude(
   own: readonly ObjectState[],
   context: RestoreContext,
   signal: AbortSignal,
-): Promise<Extract<Observation, { kind: 'done' | 'waiting' | 'failed' }>> {
-  const verified = await withVolumeData(own, context, signal);
+): Promise<Progress> {
+  const evidence = await verifyPvcs(own.map(({ key }) => key).filter(isPvcKey), context, signal);
+  const verified = own.map((state) => withVolumeData(state, evidence.get(state.key)));
   const states = await Promise.all(verified.map((state) => withPods(state, context, signal)));
   const unready = states.filter(({ state }) => state.kind !== 'ready');
   stepState(context.cache, context.step).unready = states

@@ -8,17 +8,13 @@ import { isCopied } from '../../../domain/data/volumes/storage.ts';
 import { pvcFindings } from '../../../domain/executions/findings.ts';
 import { isRestore } from '../../../domain/records/journal/plan-kind.ts';
 import { wasSwapped } from '../../../recovery/pvc-restore/hold.ts';
-import type { OpenPoint } from '../../../replication/engine.ts';
-import type { Cluster } from '../../../system/kube/cluster.ts';
 import { findOne } from '../../../system/kube/requests.ts';
 import { PVCS } from '../../../system/kube/resource-types.ts';
 import { plannedSpec } from '../open-point.ts';
+import type { RestoreContext } from './in-region.ts';
 import type { StepContext } from './step.ts';
 
-interface Restored {
-  readonly point: OpenPoint;
-  readonly target: Cluster;
-}
+type Restored = Pick<RestoreContext, 'point' | 'target'>;
 
 /** Records the results for the report. @throws KubeError */
 export async function verifyPvcs(

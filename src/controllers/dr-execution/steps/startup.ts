@@ -109,7 +109,7 @@ export function warnUnfinished(problems: readonly string[], { cluster, warn }: S
     );
 }
 
-type Progress = Extract<Observation, { kind: 'done' | 'waiting' | 'failed' }>;
+export type Progress = Extract<Observation, { kind: 'done' | 'waiting' | 'failed' }>;
 
 /** Keeps a step waiting for what is unfinished. The wait for an administrator does not count against its timeout. */
 export function withUnfinished(

@@ -118,7 +118,13 @@ async function gather(context: RestoreContext, signal: AbortSignal): Promise<Ver
   const databases = judgeDatabases(checked.flat().filter((member) => !lacksOperator(member)));
   if (context.step.kind === 'VerifyData') return { findings: databases, coversAllData: false };
   const checkServices = (keys: readonly string[], failure: HealthState) =>
-    inParallel(keys, EXEC_CONCURRENCY, (key) => checkService(key, failure, context, signal));
+    inParallel(keys, EXEC_CONCURRENCY, async (key): Promise<HealthFinding> => {
+      const { namespace = '', name = '' } = parseRefKey(key) ?? {};
+      return readyEndpoints(await listEndpointSlices(target, namespace, name, signal)).length > 0
+        ? { state: 'healthy', message: `${key} has endpoints` }
+        : { state: failure, message: `${key} has no ready endpoint, unlike in the source` };
+    });
+  // A Service may be one for replicas, so its lack of endpoints does not show that the application is down.
   const services = await checkServices(servicesToCheck(point), 'degraded');
   // Until they have joined, every member may be a primary.
   if (databases.every(({ state }) => state !== 'broken')) checkLeaders(checked.flat(), context);
@@ -189,17 +195,4 @@ async function compareOwners(
     },
   );
   return found.flat();
-}
-
-/** The Service may be one for replicas, so its lack of endpoints does not show that the application is down. */
-async function checkService(
-  key: string,
-  failure: HealthState,
-  { target }: RestoreContext,
-  signal: AbortSignal,
-): Promise<HealthFinding> {
-  const { namespace = '', name = '' } = parseRefKey(key) ?? {};
-  return readyEndpoints(await listEndpointSlices(target, namespace, name, signal)).length > 0
-    ? { state: 'healthy', message: `${key} has endpoints` }
-    : { state: failure, message: `${key} has no ready endpoint, unlike in the source` };
 }

@@ -30,8 +30,20 @@ const POLL_INTERVAL = seconds(3);
 
 export function createNamespacePoller(deps: JobQueues & Deps<'clusters'>) {
   const jobs = createBackgroundJobs<PollRequest, readonly string[]>(deps, {
-    work: async (awaited, before = [], signal) => {
-      const present = await existingNamespaces(awaited, deps, signal);
+    // Returns the names that exist in the source, and none while it is unavailable.
+    work: async ({ scenario, region, names }, before = [], signal) => {
+      const access = deps.clusters.region(region, scenario);
+      const present: string[] = [];
+      if (access.kind === 'available')
+        for (const name of names) {
+          const namespace = await orError(
+            access.cluster.get(NAMESPACES, { name }, signal),
+            KubeError,
+            signal,
+          );
+          if (namespace instanceof KubeError) break;
+          if (isPresent(namespace)) present.push(name);
+        }
       return present.join() === before.join() ? before : present;
     },
     next: (present) => (present === undefined ? done : after(POLL_INTERVAL)),
@@ -55,21 +67,4 @@ export function createNamespacePoller(deps: JobQueues & Deps<'clusters'>) {
 function sourceOf({ parsed }: ScenarioInputs): string | undefined {
   const spec = parsed.kind === 'valid' ? parsed.spec : parsed.status.acceptedSpec;
   return spec && oriented(spec, parsed.status.placement).source.region;
-}
-
-/** The names that exist in the source. Empty while the source is unavailable. */
-async function existingNamespaces(
-  { scenario, region, names }: PollRequest,
-  { clusters }: Deps<'clusters'>,
-  signal: AbortSignal,
-): Promise<readonly string[]> {
-  const access = clusters.region(region, scenario);
-  if (access.kind === 'unavailable') return [];
-  const present: string[] = [];
-  for (const name of names) {
-    const namespace = await orError(access.cluster.get(NAMESPACES, { name }, signal), KubeError, signal);
-    if (namespace instanceof KubeError) break;
-    if (isPresent(namespace)) present.push(name);
-  }
-  return present;
 }

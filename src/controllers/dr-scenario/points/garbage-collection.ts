@@ -33,30 +33,23 @@ const CLEANUP_INTERVAL = minutes(10);
 export function createGarbageCollection(deps: GarbageDeps): BackgroundJobs<GarbageRequest, LastCleanup> {
   // The result does not appear in the status.
   const queues: JobQueues = { queue: deps.queue, callers: { add: () => undefined } };
-  return createBackgroundJobs(queues, {
+  return createBackgroundJobs<GarbageRequest, LastCleanup>(queues, {
     staggered: { clock: deps.clock, canWait: () => true },
-    work: (request, last, signal) => collectGarbage(request, last, deps, signal),
+    work: async ({ scenario, spec, point, listed }, last, signal) => {
+      const at = deps.clock.tick();
+      if (last?.point === point && between(last.at, at) < CLEANUP_INTERVAL) return last;
+      const engine = deps.engine(spec, scenario);
+      const collectInRegion = async (region: string): Promise<boolean> => {
+        const access = deps.clusters.region(region, scenario);
+        if (access.kind === 'unavailable') return false;
+        const problem = await engine.collectGarbage(scenario, access.cluster, listed, signal);
+        const fields = { scenario: keyText(scenario), cluster: region, problem };
+        if (problem !== undefined)
+          deps.log.warn(fields, 'cannot delete the leftovers of removed recovery points, will retry');
+        return problem === undefined;
+      };
+      const all = await Promise.all([spec.source.region, spec.recovery.region].map(collectInRegion));
+      return all.every(Boolean) ? { point, at } : last;
+    },
   });
-}
-
-async function collectGarbage(
-  { scenario, spec, point, listed }: GarbageRequest,
-  last: LastCleanup | undefined,
-  deps: GarbageDeps,
-  signal: AbortSignal,
-): Promise<LastCleanup | undefined> {
-  const at = deps.clock.tick();
-  if (last?.point === point && between(last.at, at) < CLEANUP_INTERVAL) return last;
-  const engine = deps.engine(spec, scenario);
-  const collectInRegion = async (region: string): Promise<boolean> => {
-    const access = deps.clusters.region(region, scenario);
-    if (access.kind === 'unavailable') return false;
-    const problem = await engine.collectGarbage(scenario, access.cluster, listed, signal);
-    const fields = { scenario: keyText(scenario), cluster: region, problem };
-    if (problem !== undefined)
-      deps.log.warn(fields, 'cannot delete the leftovers of removed recovery points, will retry');
-    return problem === undefined;
-  };
-  const all = await Promise.all([spec.source.region, spec.recovery.region].map(collectInRegion));
-  return all.every(Boolean) ? { point, at } : last;
 }

@@ -48,21 +48,17 @@ export function massDeletionAfter(
   capture: CaptureOutcome | undefined,
 ): State {
   const { vanished: before } = parsed.status;
-  const state = afterConfirmation(before, (point) => isConfirmed(point, before, points), points.offered);
+  const isConfirmed = (point: string): boolean => {
+    const object = points.objects?.get(point);
+    // Without the RecoveryPoint CRD, there is no object to confirm the loss on, so it ends with its point.
+    if (object === undefined)
+      return ![...points.offered, ...points.missing].some(({ name }) => name === point);
+    return before?.isTold === true && !hasDeletionMarker(object.keep, massDeletionMarker(before));
+  };
+  const state = afterConfirmation(before, isConfirmed, points.offered);
   return capture?.kind === 'succeeded' && capture.vanished !== undefined
     ? afterJudgement(state, capture.vanished, points.offered)
     : state;
-}
-
-function isConfirmed(
-  point: string,
-  state: State,
-  { objects, offered, missing }: ScenarioInputs['points'],
-): boolean {
-  const object = objects?.get(point);
-  // Without the RecoveryPoint CRD, there is no object to confirm the loss on, so it ends with its point.
-  if (object === undefined) return ![...offered, ...missing].some(({ name }) => name === point);
-  return state?.isTold === true && !hasDeletionMarker(object.keep, massDeletionMarker(state));
 }
 
 /** Builds the `SourceIntact` condition. Undefined if no mass deletion has ever been detected. */

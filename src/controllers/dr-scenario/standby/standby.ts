@@ -126,33 +126,25 @@ export const isStandbyWanted = ({ replication }: DRScenarioSpec): boolean =>
  * that the execution has activated (see replication/restore/standby/guard.ts).
  */
 export function createStandbys(deps: StandbyDeps & JobQueues): BackgroundJobs<StandbyRequest, StandbyCache> {
-  return createBackgroundJobs(deps, {
+  return createBackgroundJobs<StandbyRequest, StandbyCache>(deps, {
     slot: ({ spec }) => pointSlot(spec),
-    work: (request, cache, signal) => syncStandby(request, cache, deps, signal),
+    // An error becomes an `unknown` result, unless `signal` aborts or leadership is lost.
+    work: async (request, cache, signal) => {
+      if (cache !== undefined && !isDue(cache, request, deps.clock.tick())) return cache;
+      const kinds = cache?.request.region === request.region ? cache.kinds : undefined;
+      const answer = await applyRequest(request, kinds, deps, signal).catch(
+        (error: unknown): StandbyResult => {
+          signal.throwIfAborted();
+          const fields = { scenario: keyText(request.scenario), cluster: request.region };
+          deps.log.warn({ ...fields, error: describeError(error) }, 'cannot sync the standby');
+          return { kind: 'unknown', message: explainFailure(error) };
+        },
+      );
+      if (answer.kind === 'kept') reportChanges(request, answer.report, deps);
+      const known = answer.kind === 'kept' ? answer.report.kinds : kinds;
+      return { answer, request, at: deps.clock.now(), tick: deps.clock.tick(), kinds: known };
+    },
   });
-}
-
-/**
- * Syncs the standby if that is due, and otherwise returns `cache` itself. An error becomes an `unknown` result.
- * @throws only when `signal` aborts or leadership is lost
- */
-async function syncStandby(
-  request: StandbyRequest,
-  cache: StandbyCache | undefined,
-  deps: StandbyDeps,
-  signal: AbortSignal,
-): Promise<StandbyCache> {
-  if (cache !== undefined && !isDue(cache, request, deps.clock.tick())) return cache;
-  const kinds = cache?.request.region === request.region ? cache.kinds : undefined;
-  const answer = await applyRequest(request, kinds, deps, signal).catch((error: unknown): StandbyResult => {
-    signal.throwIfAborted();
-    const fields = { scenario: keyText(request.scenario), cluster: request.region };
-    deps.log.warn({ ...fields, error: describeError(error) }, 'cannot sync the standby');
-    return { kind: 'unknown', message: explainFailure(error) };
-  });
-  if (answer.kind === 'kept') reportChanges(request, answer.report, deps);
-  const known = answer.kind === 'kept' ? answer.report.kinds : kinds;
-  return { answer, request, at: deps.clock.now(), tick: deps.clock.tick(), kinds: known };
 }
 
 function isDue({ answer, request: before, tick }: StandbyCache, request: StandbyRequest, now: Tick): boolean {
