@@ -9,7 +9,6 @@ function kindOf(spec: z.ZodType): KindDefinition {
   return {
     kind: 'Widget',
     plural: 'widgets',
-    singular: 'widget',
     shortNames: ['w'],
     scope: 'Namespaced',
     description: 'A widget.',

@@ -46,7 +46,8 @@ export function toCrd(definition: KindDefinition, series: string): CrdResult {
   const schemas = schemasOf(definition);
   if (schemas.kind === 'refused') return schemas;
   const name = `${definition.plural}.${GROUP}`;
-  const { kind, plural, singular, shortNames, scope, selectableFields } = definition;
+  const { kind, plural, shortNames, scope, selectableFields } = definition;
+  const singular = kind.toLowerCase();
   const names = { kind, listKind: `${kind}List`, plural, singular, shortNames, categories: [CATEGORY] };
   const version = {
     name: VERSION,

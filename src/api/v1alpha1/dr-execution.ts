@@ -7,7 +7,7 @@ import { group, partOf, predictedTimes } from './dr-execution-group.ts';
 import { plan } from './dr-execution-plan.ts';
 import { evidence, findings, report } from './dr-execution-report.ts';
 import { resources } from './dr-scenario-selection.ts';
-import { AGE_COLUMN, column, type KindDefinition } from './kind-definition.ts';
+import { AGE_COLUMN, column, type KindDefinition, messageColumn } from './kind-definition.ts';
 import {
   flag,
   listOf,
@@ -28,197 +28,178 @@ const pointName = textMatching(
 
 const { exclude } = resources.shape;
 
-/** CEL rule that makes every field except `control` immutable. */
-const UNCHANGED = [
-  ...['scenario', 'kind', 'recoveryPoint', 'reason'].map((field) => `self.${field} == oldSelf.${field}`),
-  ...[
-    'leaveOut',
-    'acceptEmpty',
-    'objects',
-    'approval',
-    'requestedBy',
-    'from',
-    'skipPreflight',
-    'keep',
-    'keepFor',
-    'keepFailedFor',
-    'inPlace',
-    'undo',
-    'copyTo',
-    'path',
-    'inspect',
-    'group',
-    'partOf',
-  ].map(
-    (field) =>
-      `has(self.${field}) == has(oldSelf.${field}) && (!has(self.${field}) || self.${field} == oldSelf.${field})`,
+const specFields = z.object({
+  scenario: textMatching(
+    /^(\*|[a-z0-9]([-a-z0-9.]*[a-z0-9])?)$/,
+    "must be a name of lower-case letters, digits, '-' and '.', starting and ending with a letter or digit, or `*`",
+    { max: 253 },
+  ).describe('Name of a DRScenario in the same namespace, or `*` with `group`.'),
+  group: group
+    .optional()
+    .describe(
+      'Moves or tests many scenarios of a region, in the order of their dependencies and priorities.',
+    ),
+  partOf: partOf.optional().describe('Internal: the execution with `group` that created this one.'),
+  kind: z
+    .enum(['Failover', 'Switchover', 'Failback', 'Restore', 'Test', 'Capture', 'Inspect'])
+    .describe(
+      'The operation. Failover: move to the other region, with a final capture if the source answers, and otherwise from a recovery point. Switchover: move to the recovery region without data loss. Failback: move back to the primary region without data loss. Restore: restore selected objects in the active region. Test: restore into isolated namespaces in the recovery region, run `verification.checks`, then clean up. Capture: capture and verify a recovery point now. Inspect: read from a recovery point for the CLI or the console.',
+    ),
+  from: objectName
+    .optional()
+    .describe(
+      'The region that the application is expected to leave. The execution is refused if it is not active there. Required for a Failover back to the primary region, unless the recovery region is Failed.',
+    ),
+  recoveryPoint: pointName
+    .default('latest')
+    .describe(
+      'Name of a recovery point, a timestamp for the last verified point up to then, or `latest` for the newest verified point. If none is verified, a manual execution uses the newest point in the store. After an unconfirmed mass deletion, a Restore uses the last point that has the deleted objects, and a Failover must name a point.',
+    ),
+  leaveOut: exclude.describe(
+    'Objects to exclude from this execution only, as `Kind/namespace/name`. Excluding a workload excludes its unit; excluding a namespace excludes its contents.',
   ),
-].join(' && ');
+  acceptEmpty: listOf(
+    256,
+    textMatching(
+      /^[a-z0-9][-a-z0-9]*(\/[a-z0-9][-a-z0-9.]*){1,2}$/,
+      'must be namespace/name of a PVC, or namespace/workload/volume',
+      { max: 400 },
+    ),
+  )
+    .optional()
+    .meta(UNIQUE)
+    .describe(
+      'For a move: PVCs that may start empty because the recovery point lacks their data, as `namespace/name` in the source region. A Failover also names data outside PVCs here, as `namespace/workload/volume`. The execution is refused if one is missing from this list.',
+    ),
+  objects: exclude.describe(
+    "For a Restore: the objects to restore, as `Kind/namespace/name`. Missing objects are recreated with their dependencies: a workload's whole unit, or a namespace's contents. Existing objects are updated only if listed here; existing namespaces are never changed, and PVCs only with `inPlace` or `path`. For a Test with `keepFor`: the PVC of one database, which is then started alone, to be read. That is no DR test.",
+  ),
+  skipPreflight: optionalBoolean.describe(
+    'For a Switchover or Failback: stop the application even if the last capture failed, DNS is not ready, or the target region appears to reject or lack capacity for it. For a Failover: do not wait for other scenarios, accept that replicators are promoted with data newer than the named recovery point, and leave a healthy source although the store is down or the target has conflicts. For a Restore: start although the preflight checks would fail.',
+  ),
+  keep: optionalBoolean.describe(
+    "For a Capture: exempts its recovery point from retention, with the execution's name as the reason.",
+  ),
+  keepFor: duration
+    .optional()
+    .describe(
+      'For a Test: keeps the isolated copy for this long, or until the execution or its scenario is deleted, or the application moves.',
+    ),
+  keepFailedFor: duration.optional().describe('Like `keepFor`, but only if the test fails.'),
+  inPlace: flag.describe(
+    'For a Restore of existing PVCs: fills new volumes, stops the Pods that use the PVCs, swaps the volumes and starts the Pods. The replaced volumes are kept until you release them.',
+  ),
+  undo: objectName
+    .optional()
+    .describe('With `inPlace` or `path`: brings back the data that the DRExecution of this name replaced.'),
+  copyTo: objectName
+    .optional()
+    .describe(
+      'For a Restore of one PVC: restores its data into a new PVC of this name, in the same namespace.',
+    ),
+  path: textMatching(
+    /^(\/|(\/([^/.]|\.[^/.]|\.\.[^/])[^/]*)+)$/,
+    'must start at the top of the volume with a slash, and have no `.`, `..` or final slash',
+    { max: 4096 },
+  )
+    .optional()
+    .describe(
+      'For a Restore of one PVC: puts this file or folder back while the application runs. Files that were added since stay.',
+    ),
+  inspect: inspect.optional().describe('For an Inspect: what to read.'),
+  approval: z
+    .literal('Required')
+    .optional()
+    .describe(
+      'With `Required`, the execution waits until `control.approved` is set. Default: it starts immediately.',
+    ),
+  requestedBy: nonEmptyText(512)
+    .optional()
+    .describe(
+      "The requesting user, as authenticated by the API server. The CLI and the console set it. The chart's admission policy rejects any other user's name.",
+    ),
+  control: control.optional().describe('Controls a running execution. All other spec fields are immutable.'),
+  reason: nonEmptyText(1024)
+    .default('no reason given')
+    .describe('Reason for the execution, recorded in the report.'),
+});
 
-export const drExecutionSpec = z
-  .object({
-    scenario: textMatching(
-      /^(\*|[a-z0-9]([-a-z0-9.]*[a-z0-9])?)$/,
-      "must be a name of lower-case letters, digits, '-' and '.', starting and ending with a letter or digit, or `*`",
-      { max: 253 },
-    ).describe('Name of a DRScenario in the same namespace, or `*` with `group`.'),
-    group: group
-      .optional()
-      .describe(
-        'Moves or tests many scenarios of a region, in the order of their dependencies and priorities.',
-      ),
-    partOf: partOf.optional().describe('Internal: the execution with `group` that created this one.'),
-    kind: z
-      .enum(['Failover', 'Switchover', 'Failback', 'Restore', 'Test', 'Capture', 'Inspect'])
-      .describe(
-        'The operation. Failover: move to the other region, with a final capture if the source answers, and otherwise from a recovery point. Switchover: move to the recovery region without data loss. Failback: move back to the primary region without data loss. Restore: restore selected objects in the active region. Test: restore into isolated namespaces in the recovery region, run `verification.checks`, then clean up. Capture: capture and verify a recovery point now. Inspect: read from a recovery point for the CLI or the console.',
-      ),
-    from: objectName
-      .optional()
-      .describe(
-        'The region that the application is expected to leave. The execution is refused if it is not active there. Required for a Failover back to the primary region, unless the recovery region is Failed.',
-      ),
-    recoveryPoint: pointName
-      .default('latest')
-      .describe(
-        'Name of a recovery point, a timestamp for the last verified point up to then, or `latest` for the newest verified point. If none is verified, a manual execution uses the newest point in the store. After an unconfirmed mass deletion, a Restore uses the last point that has the deleted objects, and a Failover must name a point.',
-      ),
-    leaveOut: exclude.describe(
-      'Objects to exclude from this execution only, as `Kind/namespace/name`. Excluding a workload excludes its unit; excluding a namespace excludes its contents.',
-    ),
-    acceptEmpty: listOf(
-      256,
-      textMatching(
-        /^[a-z0-9][-a-z0-9]*(\/[a-z0-9][-a-z0-9.]*){1,2}$/,
-        'must be namespace/name of a PVC, or namespace/workload/volume',
-        { max: 400 },
-      ),
-    )
-      .optional()
-      .meta(UNIQUE)
-      .describe(
-        'For a move: PVCs that may start empty because the recovery point lacks their data, as `namespace/name` in the source region. A Failover also names data outside PVCs here, as `namespace/workload/volume`. The execution is refused if one is missing from this list.',
-      ),
-    objects: exclude.describe(
-      "For a Restore: the objects to restore, as `Kind/namespace/name`. Missing objects are recreated with their dependencies: a workload's whole unit, or a namespace's contents. Existing objects are updated only if listed here; existing namespaces are never changed, and PVCs only with `inPlace` or `path`. For a Test with `keepFor`: the PVC of one database, which is then started alone, to be read. That is no DR test.",
-    ),
-    skipPreflight: optionalBoolean.describe(
-      'For a Switchover or Failback: stop the application even if the last capture failed, DNS is not ready, or the target region appears to reject or lack capacity for it. For a Failover: do not wait for other scenarios, accept that replicators are promoted with data newer than the named recovery point, and leave a healthy source although the store is down or the target has conflicts. For a Restore: start although the preflight checks would fail.',
-    ),
-    keep: optionalBoolean.describe(
-      "For a Capture: exempts its recovery point from retention, with the execution's name as the reason.",
-    ),
-    keepFor: duration
-      .optional()
-      .describe(
-        'For a Test: keeps the isolated copy for this long, or until the execution or its scenario is deleted, or the application moves.',
-      ),
-    keepFailedFor: duration.optional().describe('Like `keepFor`, but only if the test fails.'),
-    inPlace: flag.describe(
-      'For a Restore of existing PVCs: fills new volumes, stops the Pods that use the PVCs, swaps the volumes and starts the Pods. The replaced volumes are kept until you release them.',
-    ),
-    undo: objectName
-      .optional()
-      .describe('With `inPlace` or `path`: brings back the data that the DRExecution of this name replaced.'),
-    copyTo: objectName
-      .optional()
-      .describe(
-        'For a Restore of one PVC: restores its data into a new PVC of this name, in the same namespace.',
-      ),
-    path: textMatching(
-      /^(\/|(\/([^/.]|\.[^/.]|\.\.[^/])[^/]*)+)$/,
-      'must start at the top of the volume with a slash, and have no `.`, `..` or final slash',
-      { max: 4096 },
-    )
-      .optional()
-      .describe(
-        'For a Restore of one PVC: puts this file or folder back while the application runs. Files that were added since stay.',
-      ),
-    inspect: inspect.optional().describe('For an Inspect: what to read.'),
-    approval: z
-      .literal('Required')
-      .optional()
-      .describe(
-        'With `Required`, the execution waits until `control.approved` is set. Default: it starts immediately.',
-      ),
-    requestedBy: nonEmptyText(512)
-      .optional()
-      .describe(
-        "The requesting user, as authenticated by the API server. The CLI and the console set it. The chart's admission policy rejects any other user's name.",
-      ),
-    control: control
-      .optional()
-      .describe('Controls a running execution. All other spec fields are immutable.'),
-    reason: nonEmptyText(1024)
-      .default('no reason given')
-      .describe('Reason for the execution, recorded in the report.'),
+/** CEL rule that makes every field except `control` immutable. */
+const UNCHANGED = Object.entries(specFields.omit({ control: true }).shape)
+  .map(([field, schema]) => {
+    const isEqual = `self.${field} == oldSelf.${field}`;
+    return schema instanceof z.ZodOptional
+      ? `has(self.${field}) == has(oldSelf.${field}) && (!has(self.${field}) || ${isEqual})`
+      : isEqual;
   })
-  .meta(
-    validatedBy(
-      {
-        rule: UNCHANGED,
-        message: 'an execution cannot be changed: create another DRExecution instead',
-      },
-      {
-        rule: "(has(self.objects) && size(self.objects) > 0) ? (self.kind == 'Restore' || (has(self.keepFor) && size(self.objects) == 1 && !has(self.group))) : self.kind != 'Restore'",
-        message:
-          '`objects` is required for a Restore and not allowed for other kinds, except one PVC for a Test with `keepFor`',
-      },
-      {
-        rule: "(self.scenario == '*') == has(self.group)",
-        message: '`group` and `scenario: "*"` must be set together',
-      },
-      {
-        rule: "!has(self.group) || (self.kind in ['Failover', 'Switchover', 'Failback', 'Test'] && (self.recoveryPoint == 'latest' || self.recoveryPoint.contains(':')) && !has(self.leaveOut) && !has(self.from))",
-        message:
-          '`group` is for a Failover, Switchover, Failback or Test, and excludes `leaveOut`, `from` and the name of a recovery point',
-      },
-      {
-        rule: "(self.kind == 'Inspect') == has(self.inspect)",
-        message: '`inspect` is required for an Inspect and not allowed for other kinds',
-      },
-      {
-        rule: "self.kind != 'Inspect' || !has(self.approval)",
-        message: 'an Inspect cannot wait for approval: remove `approval`',
-      },
-      {
-        rule: "self.kind == 'Test' || !(has(self.keepFor) || has(self.keepFailedFor))",
-        message: '`keepFor` and `keepFailedFor` are allowed only for a Test',
-      },
-      {
-        rule: "self.kind == 'Restore' || !(has(self.inPlace) || has(self.copyTo))",
-        message: '`inPlace` and `copyTo` are allowed only for a Restore',
-      },
-      {
-        rule: '!has(self.copyTo) || (!has(self.inPlace) && has(self.objects) && size(self.objects) == 1)',
-        message: '`copyTo` needs exactly one PVC in `objects`, and excludes `inPlace`',
-      },
-      {
-        rule: "!has(self.path) || (self.kind == 'Restore' && !has(self.inPlace) && !has(self.copyTo) && has(self.objects) && size(self.objects) == 1)",
-        message:
-          '`path` needs a Restore with exactly one PVC in `objects`, and excludes `inPlace` and `copyTo`',
-      },
-      {
-        rule: "!has(self.undo) || ((has(self.inPlace) || has(self.path)) && self.recoveryPoint == 'latest')",
-        message: '`undo` needs `inPlace` or `path`, and excludes `recoveryPoint`',
-      },
-      {
-        rule: "self.kind in ['Failover', 'Switchover', 'Failback'] || !has(self.acceptEmpty)",
-        message: '`acceptEmpty` is allowed only for a Failover, Switchover or Failback',
-      },
-      { rule: "self.kind == 'Capture' || !has(self.keep)", message: '`keep` is allowed only for a Capture' },
-      {
-        rule: "self.kind != 'Capture' || (self.recoveryPoint == 'latest' && !has(self.leaveOut) && !has(self.from) && !has(self.approval))",
-        message:
-          'a Capture copies the whole scenario at once: remove `recoveryPoint`, `leaveOut`, `from` and `approval`',
-      },
-      {
-        rule: "!(self.kind in ['Switchover', 'Failback']) || self.recoveryPoint == 'latest'",
-        message:
-          'a Switchover or Failback captures its own recovery point: remove `recoveryPoint`, or use kind Failover',
-      },
-    ),
-  );
+  .join(' && ');
+
+export const drExecutionSpec = specFields.meta(
+  validatedBy(
+    {
+      rule: UNCHANGED,
+      message: 'an execution cannot be changed: create another DRExecution instead',
+    },
+    {
+      rule: "(has(self.objects) && size(self.objects) > 0) ? (self.kind == 'Restore' || (has(self.keepFor) && size(self.objects) == 1 && !has(self.group))) : self.kind != 'Restore'",
+      message:
+        '`objects` is required for a Restore and not allowed for other kinds, except one PVC for a Test with `keepFor`',
+    },
+    {
+      rule: "(self.scenario == '*') == has(self.group)",
+      message: '`group` and `scenario: "*"` must be set together',
+    },
+    {
+      rule: "!has(self.group) || (self.kind in ['Failover', 'Switchover', 'Failback', 'Test'] && (self.recoveryPoint == 'latest' || self.recoveryPoint.contains(':')) && !has(self.leaveOut) && !has(self.from))",
+      message:
+        '`group` is for a Failover, Switchover, Failback or Test, and excludes `leaveOut`, `from` and the name of a recovery point',
+    },
+    {
+      rule: "(self.kind == 'Inspect') == has(self.inspect)",
+      message: '`inspect` is required for an Inspect and not allowed for other kinds',
+    },
+    {
+      rule: "self.kind != 'Inspect' || !has(self.approval)",
+      message: 'an Inspect cannot wait for approval: remove `approval`',
+    },
+    {
+      rule: "self.kind == 'Test' || !(has(self.keepFor) || has(self.keepFailedFor))",
+      message: '`keepFor` and `keepFailedFor` are allowed only for a Test',
+    },
+    {
+      rule: "self.kind == 'Restore' || !(has(self.inPlace) || has(self.copyTo))",
+      message: '`inPlace` and `copyTo` are allowed only for a Restore',
+    },
+    {
+      rule: '!has(self.copyTo) || (!has(self.inPlace) && has(self.objects) && size(self.objects) == 1)',
+      message: '`copyTo` needs exactly one PVC in `objects`, and excludes `inPlace`',
+    },
+    {
+      rule: "!has(self.path) || (self.kind == 'Restore' && !has(self.inPlace) && !has(self.copyTo) && has(self.objects) && size(self.objects) == 1)",
+      message:
+        '`path` needs a Restore with exactly one PVC in `objects`, and excludes `inPlace` and `copyTo`',
+    },
+    {
+      rule: "!has(self.undo) || ((has(self.inPlace) || has(self.path)) && self.recoveryPoint == 'latest')",
+      message: '`undo` needs `inPlace` or `path`, and excludes `recoveryPoint`',
+    },
+    {
+      rule: "self.kind in ['Failover', 'Switchover', 'Failback'] || !has(self.acceptEmpty)",
+      message: '`acceptEmpty` is allowed only for a Failover, Switchover or Failback',
+    },
+    { rule: "self.kind == 'Capture' || !has(self.keep)", message: '`keep` is allowed only for a Capture' },
+    {
+      rule: "self.kind != 'Capture' || (self.recoveryPoint == 'latest' && !has(self.leaveOut) && !has(self.from) && !has(self.approval))",
+      message:
+        'a Capture copies the whole scenario at once: remove `recoveryPoint`, `leaveOut`, `from` and `approval`',
+    },
+    {
+      rule: "!(self.kind in ['Switchover', 'Failback']) || self.recoveryPoint == 'latest'",
+      message:
+        'a Switchover or Failback captures its own recovery point: remove `recoveryPoint`, or use kind Failover',
+    },
+  ),
+);
 export type DRExecutionSpec = z.infer<typeof drExecutionSpec>;
 
 const executionPhase = z.enum(['Pending', 'Running', 'Succeeded', 'Failed', 'Refused']);
@@ -340,7 +321,6 @@ export type DRExecutionStatus = z.infer<typeof drExecutionStatus>;
 export const drExecutionKind: KindDefinition<DRExecutionSpec, DRExecutionStatus> = {
   kind: 'DRExecution',
   plural: 'drexecutions',
-  singular: 'drexecution',
   shortNames: ['drx'],
   scope: 'Namespaced',
   description: 'One operation on a scenario: its frozen plan, journal and report.',
@@ -356,12 +336,6 @@ export const drExecutionKind: KindDefinition<DRExecutionSpec, DRExecutionStatus>
     column('Lost', '.status.report.lost', 'Achieved RPO.'),
     column('Took', '.status.report.took', 'Achieved RTO.'),
     AGE_COLUMN,
-    {
-      name: 'Message',
-      type: 'string',
-      jsonPath: '.status.message',
-      description: 'Current activity, or the result.',
-      priority: 1,
-    },
+    messageColumn('Current activity, or the result.'),
   ],
 };

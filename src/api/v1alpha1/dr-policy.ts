@@ -156,7 +156,6 @@ export type DRPolicyStatus = z.infer<typeof drPolicyStatus>;
 export const drPolicyKind: KindDefinition<DRPolicySpec, DRPolicyStatus> = {
   kind: 'DRPolicy',
   plural: 'drpolicies',
-  singular: 'drpolicy',
   shortNames: ['drp'],
   scope: 'Namespaced',
   description: 'Keeps a DRScenario for each application of a region, and reports what is not protected.',

@@ -32,14 +32,14 @@ const serverAddress = textMatching(
   { max: 261 },
 );
 
-const frontend = (kind: string) =>
+const frontend = (kind: string, name = objectName, subject = kind) =>
   z
     .object({
       namespace: dnsLabel.describe(`Namespace of the ${kind}.`),
-      name: objectName.describe(`Name of the ${kind}.`),
+      name: name.describe(`Name of the ${kind}.`),
     })
     .optional()
-    .describe(`Use the addresses in the status of this ${kind} in the region.`);
+    .describe(`Use the addresses in the status of this ${subject} in the region.`);
 
 const dnsTarget = z
   .object({
@@ -55,13 +55,7 @@ const dnsTarget = z
         }),
       })
       .describe('IP addresses (A/AAAA records) or one hostname (a CNAME record), but not both.'),
-    service: z
-      .object({
-        namespace: dnsLabel.describe('Namespace of the Service.'),
-        name: dnsLabel.describe('Name of the Service.'),
-      })
-      .optional()
-      .describe('Use the addresses in the status of this LoadBalancer Service in the region.'),
+    service: frontend('Service', dnsLabel, 'LoadBalancer Service'),
     ingress: frontend('Ingress'),
     gateway: frontend('Gateway'),
   })

@@ -9,14 +9,12 @@ import { dnsLabel, labelValue, objectName } from './common.ts';
 import { keyedBy, listOf, nonEmptyText, optionalInt, textMatching, textUpTo, validatedBy } from './text.ts';
 
 /** A list of renames, keyed by the source name. */
-const mapping = <From extends z.ZodType, To extends z.ZodType>(from: From, to: To) =>
-  listOf(
-    64,
-    z.object({
-      from: from.describe('Name in the source region.'),
-      to: to.describe('Name in the recovery region.'),
-    }),
-  )
+const mapping = (
+  name: z.ZodString,
+  from = 'Name in the source region.',
+  to = 'Name in the recovery region.',
+) =>
+  listOf(64, z.object({ from: name.describe(from), to: name.describe(to) }))
     .min(1)
     .meta(keyedBy('from'));
 
@@ -58,17 +56,17 @@ const transformFields = z.object({
     .describe(
       "Restricts the transform to objects for which this CEL expression over the source `object` is true, e.g. `object.kind == 'Ingress'`.",
     ),
-  storageClasses: mapping(objectName, objectName)
+  storageClasses: mapping(objectName)
     .optional()
     .describe(
       'Maps StorageClasses in PVCs and volume claim templates. A replaced class is not restored; its replacement must exist in the recovery region.',
     ),
-  ingressClasses: mapping(objectName, objectName)
+  ingressClasses: mapping(objectName)
     .optional()
     .describe(
       'Maps the classes of Ingresses and Gateways. A replaced class is not restored; its replacement must exist in the recovery region.',
     ),
-  images: mapping(registry, registry)
+  images: mapping(registry)
     .optional()
     .describe('Maps image name prefixes in Pod templates. The longest matching prefix wins.'),
   nodeLabels: listOf(
@@ -83,22 +81,16 @@ const transformFields = z.object({
     .optional()
     .meta(keyedBy('key', 'from'))
     .describe('Maps label values in node selectors, node affinity and volume topology.'),
-  text: listOf(
-    64,
-    z.object({
-      from: literalText.describe(
-        'Text in the source region. It is not a pattern. It is case-sensitive, and also matches inside a longer word.',
-      ),
-      to: literalText.describe('Text in the recovery region.'),
-    }),
+  text: mapping(
+    literalText,
+    'Text in the source region. It is not a pattern. It is case-sensitive, and also matches inside a longer word.',
+    'Text in the recovery region.',
   )
-    .min(1)
     .optional()
-    .meta(keyedBy('from'))
     .describe(
       'Replaces text in annotations, ConfigMap data, environment variables, class parameters and other string values. The longest match wins. Names, labels, selectors and Secret data are not changed.',
     ),
-  namespaces: mapping(dnsLabel, dnsLabel)
+  namespaces: mapping(dnsLabel)
     .optional()
     .describe(
       'Maps namespaces in all reference fields, after all other transforms. Namespace names inside strings are not changed; `antipode plan` reports them.',

@@ -276,7 +276,6 @@ export type DRScenarioStatus = z.infer<typeof drScenarioStatus>;
 export const drScenarioKind: KindDefinition<DRScenarioSpec, DRScenarioStatus> = {
   kind: 'DRScenario',
   plural: 'drscenarios',
-  singular: 'drscenario',
   shortNames: ['drs'],
   scope: 'Namespaced',
   description: 'Declares which workloads to protect, in which regions, and with which RPO and RTO.',

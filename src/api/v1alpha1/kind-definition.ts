@@ -21,7 +21,6 @@ interface PrinterColumn {
 export interface KindDefinition<Spec = unknown, Status = unknown> {
   readonly kind: string;
   readonly plural: string;
-  readonly singular: string;
   readonly shortNames: readonly string[];
   readonly scope: 'Namespaced' | 'Cluster';
   readonly description: string;

@@ -1,7 +1,7 @@
 /** Parses custom resources at the boundary, so that a malformed object is reported instead of causing a crash later. */
-import type { z } from 'zod';
 import { withoutNulls } from '../fields.ts';
 import type { KubeObject } from '../object.ts';
+import type { KindDefinition } from './kind-definition.ts';
 
 export type Parsed<Spec, Status> = {
   readonly object: KubeObject;
@@ -13,10 +13,7 @@ export type Parsed<Spec, Status> = {
   | { readonly kind: 'invalid'; readonly message: string }
 );
 
-interface Schemas<Spec, Status> {
-  readonly spec: z.ZodType<Spec>;
-  readonly status: z.ZodType<Status>;
-}
+type Schemas<Spec, Status> = Pick<KindDefinition<Spec, Status>, 'spec' | 'status'>;
 
 /** Informers return the same object until it changes, and every reconcile reads many of them. */
 const results = new WeakMap<

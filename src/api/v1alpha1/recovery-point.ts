@@ -47,7 +47,6 @@ export type RecoveryPointStatus = z.infer<typeof recoveryPointStatus>;
 export const recoveryPointKind: KindDefinition<z.infer<typeof recoveryPointSpec>, RecoveryPointStatus> = {
   kind: 'RecoveryPoint',
   plural: 'recoverypoints',
-  singular: 'recoverypoint',
   shortNames: ['rp'],
   scope: 'Namespaced',
   description: "One copy of a scenario's objects and volume data. Deleting it deletes the stored data.",

@@ -313,7 +313,6 @@ export type RegionHealthStatus = z.infer<typeof regionHealthStatus>;
 export const regionHealthKind: KindDefinition<RegionHealthSpec, RegionHealthStatus> = {
   kind: 'RegionHealth',
   plural: 'regionhealths',
-  singular: 'regionhealth',
   shortNames: ['rh'],
   scope: 'Cluster',
   description: 'Declares a region: how to reach its cluster and how to check its health.',
