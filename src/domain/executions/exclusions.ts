@@ -3,7 +3,7 @@
  * in the execution's `leaveOut`, and those outside its `objects`. Exclusions also apply to older points, because no
  * newer point can be captured after a region is lost. Pure.
  */
-import { type KubeObject, objectKey, parseRefKey } from '../../api/object.ts';
+import { objectKey, parseRefKey } from '../../api/object.ts';
 import type { DRExecutionSpec } from '../../api/v1alpha1/dr-execution.ts';
 import { isPassive } from '../graph/ordering/units.ts';
 import { linksIn } from '../graph/references.ts';
@@ -13,7 +13,7 @@ import { findServingObjects, servesByRule } from '../graph/selection/serving-obj
 import { cachedInventory } from '../objects/inventory.ts';
 import { definedKinds } from '../objects/kind-names.ts';
 import type { KindLookup } from '../objects/kinds.ts';
-import { objectsOfUnit, type PointManifest } from '../objects/point-format/point.ts';
+import { objectsOfUnit, type PointView } from '../objects/point-format/point.ts';
 
 export interface RestoreExclusions extends Pick<Resources, 'exclude' | 'excludeKinds'> {
   /** From the execution. A workload includes its whole unit, and a namespace includes everything in it. */
@@ -24,10 +24,7 @@ export interface RestoreExclusions extends Pick<Resources, 'exclude' | 'excludeK
 
 type Rename = (key: string) => string;
 
-export interface PointObjects {
-  readonly manifest: Pick<PointManifest, 'objects' | 'units' | 'edges'>;
-  object(key: string): KubeObject | undefined;
-}
+export type PointObjects = PointView<'objects' | 'units' | 'edges'>;
 
 /**
  * @param renamed maps a key to the recovery region, because conflict messages show that form

@@ -8,7 +8,7 @@ import { type KubeObject, type ObjectRef, objectKey, refOf } from '../../api/obj
 import { memoize } from '../base/memoize.ts';
 import { BINDING_KINDS, isCustom, type KindLookup, kindName, kindOf, NO_LOOKUP } from './kinds.ts';
 import { LabelIndex, type LabelSelector, labelsAt } from './labels.ts';
-import { podTemplatesOf } from './pod-template.ts';
+import { podTemplatesOf, serviceAccountOf } from './pod-template.ts';
 
 export interface Inventory {
   readonly objects: ReadonlyMap<string, KubeObject>;
@@ -94,6 +94,11 @@ export function aggregatedVersionOf(object: KubeObject): string | undefined {
   if (fieldsAt(object, 'spec', 'service') === undefined) return undefined;
   return `${textAt(object, 'spec', 'group')}/${textAt(object, 'spec', 'version')}`;
 }
+
+export const bindingsOfWorkload = (workload: KubeObject, inventory: Inventory): readonly ObjectRef[] =>
+  podTemplatesOf(workload).flatMap((template) =>
+    inventory.bindingsOf(workload.metadata.namespace ?? '', serviceAccountOf(template)),
+  );
 
 const ACCOUNTS_OF_NAMESPACE = 'system:serviceaccounts:';
 /** The user name under which a ServiceAccount authenticates. */

@@ -81,10 +81,8 @@ export function definedKinds(objects: Iterable<KubeObject>): KindLookup {
   const defined = new Map<string, ReturnType<KindLookup>>();
   for (const object of objects) {
     if (kindOf(object) !== 'CustomResourceDefinition.apiextensions.k8s.io') continue;
-    const [group = '', kind = ''] = [
-      textAt(object, 'spec', 'group'),
-      textAt(object, 'spec', 'names', 'kind'),
-    ];
+    const group = textAt(object, 'spec', 'group') ?? '';
+    const kind = textAt(object, 'spec', 'names', 'kind') ?? '';
     const short = textsAt(object, 'spec', 'names', 'shortNames');
     defined.set(kindName(group, kind), {
       resource: textAt(object, 'spec', 'names', 'plural') ?? pluralOf(kind.toLowerCase()),

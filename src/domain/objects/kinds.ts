@@ -26,7 +26,7 @@ export function parseKindName(text: string): Pick<ObjectRef, 'group' | 'kind'> {
 }
 
 /** Like {@link kindOf}, for a reference. */
-export const kindOfRef = (ref: ObjectRef): string => kindName(ref.group, ref.kind);
+export const kindOfRef = (ref: Pick<ObjectRef, 'group' | 'kind'>): string => kindName(ref.group, ref.kind);
 
 /**
  * Returns a cluster's discovery information for a kind, or undefined if the cluster does not serve it. It can be

@@ -61,6 +61,9 @@ export function selectorAt(value: unknown, ...path: readonly string[]): LabelSel
     : { matchExpressions };
 }
 
+export const isSelectedBy = (service: unknown, labels: Labels): boolean =>
+  matches({ matchLabels: labelsAt(service, 'spec', 'selector') }, labels);
+
 interface Labelled {
   readonly key: string;
   readonly labels: Labels;

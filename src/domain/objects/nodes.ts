@@ -6,6 +6,8 @@ import { conditionOf } from './status.ts';
 
 export const HOST_LABEL = 'kubernetes.io/hostname';
 export const ZONE_LABEL = 'topology.kubernetes.io/zone';
+export const REQUIRED = 'requiredDuringSchedulingIgnoredDuringExecution';
+export const PREFERRED = 'preferredDuringSchedulingIgnoredDuringExecution';
 
 export const isReady = (node: KubeObject): boolean => conditionOf(node, 'Ready')?.status === 'True';
 
@@ -61,12 +63,7 @@ export function nodeRequirements({ pod, pods }: Placeable): string {
 
 /** Terms are alternatives; an absent list allows all, an empty term nothing (k8s.io/component-helpers, nodeaffinity). */
 function affinityAllows(pod: unknown, node: NodeTraits): boolean {
-  const required = fieldsAt(
-    pod,
-    'affinity',
-    'nodeAffinity',
-    'requiredDuringSchedulingIgnoredDuringExecution',
-  );
+  const required = fieldsAt(pod, 'affinity', 'nodeAffinity', REQUIRED);
   if (required === undefined) return true;
   return arrayAt(required, 'nodeSelectorTerms').some((term) => {
     const expressions = arrayAt(term, 'matchExpressions');

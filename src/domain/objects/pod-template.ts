@@ -27,6 +27,14 @@ const TEMPLATE_PATHS: ReadonlyMap<string, readonly string[]> = new Map([
 /** Built-in kinds that run pods; each is a unit of its own. */
 export const WORKLOAD_KINDS: readonly string[] = [...TEMPLATE_PATHS.keys()];
 
+/** Kinds that are stopped by `spec.replicas: 0`, even if the field is unset. */
+export const SCALED_KINDS: ReadonlySet<string> = new Set([
+  'Deployment.apps',
+  'ReplicaSet.apps',
+  'ReplicationController',
+  'StatefulSet.apps',
+]);
+
 export interface PodTemplate {
   readonly spec: Fields;
   /** Path of `spec` inside the object, e.g. `spec.template.spec`. */

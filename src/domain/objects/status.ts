@@ -2,14 +2,6 @@
 import { arrayAt, numberAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 
-export interface StatusCondition {
-  readonly status: string | undefined;
-  readonly reason: string | undefined;
-  readonly message: string | undefined;
-  readonly observedGeneration: number | undefined;
-  readonly lastTransitionTime: string | undefined;
-}
-
 export function conditionOf(object: KubeObject | undefined, type: string): StatusCondition | undefined {
   const found = arrayAt(object, 'status', 'conditions').find(
     (condition) => textAt(condition, 'type') === type,
@@ -17,15 +9,14 @@ export function conditionOf(object: KubeObject | undefined, type: string): Statu
   return found === undefined ? undefined : readCondition(found);
 }
 
-export function readCondition(found: unknown): StatusCondition {
-  return {
-    status: textAt(found, 'status'),
-    reason: textAt(found, 'reason'),
-    message: textAt(found, 'message'),
-    observedGeneration: numberAt(found, 'observedGeneration'),
-    lastTransitionTime: textAt(found, 'lastTransitionTime'),
-  };
-}
+export const readCondition = (found: unknown) => ({
+  status: textAt(found, 'status'),
+  reason: textAt(found, 'reason'),
+  message: textAt(found, 'message'),
+  observedGeneration: numberAt(found, 'observedGeneration'),
+  lastTransitionTime: textAt(found, 'lastTransitionTime'),
+});
+export type StatusCondition = Readonly<ReturnType<typeof readCondition>>;
 
 /**
  * Selects the Kubernetes Events about one object.

@@ -6,16 +6,13 @@
 import { fieldsAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 
-/** The name of the class (`''` for no class) and the field of the PVC that specifies it. */
-export interface RequestedClass {
-  readonly name: string;
-  readonly field: string;
-}
-
 export const STORAGE_CLASS_ANNOTATION = 'volume.beta.kubernetes.io/storage-class';
 
-/** @returns undefined if the PVC specifies no class, in which case the cluster assigns its default */
-export function storageClassOf(pvc: unknown): RequestedClass | undefined {
+/**
+ * The name of the class (`''` for no class) and the field of the PVC that specifies it.
+ * @returns undefined if the PVC specifies no class, in which case the cluster assigns its default
+ */
+export function storageClassOf(pvc: unknown): Readonly<{ name: string; field: string }> | undefined {
   const annotated = fieldsAt(pvc, 'metadata', 'annotations')?.[STORAGE_CLASS_ANNOTATION];
   if (typeof annotated === 'string')
     return { name: annotated, field: `metadata.annotations["${STORAGE_CLASS_ANNOTATION}"]` };

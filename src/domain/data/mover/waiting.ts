@@ -7,9 +7,8 @@ import { arrayAt, at, type Fields, fieldsAt, parseJson, pick, textAt } from '../
 import type { KubeObject } from '../../../api/object.ts';
 import { type Millis, minutes, seconds } from '../../base/time.ts';
 import type { Labels } from '../../objects/labels.ts';
-import { HOST_LABEL } from '../../objects/nodes.ts';
+import { HOST_LABEL, PREFERRED } from '../../objects/nodes.ts';
 import { folderOf } from '../volumes/folders.ts';
-import { PREFERRED } from '../volumes/scheduling.ts';
 import { type PodRequest, type SeLinuxSettings, seLinuxBeside } from './pod.ts';
 import { failure, type MoverResult, moverProgress, moverResult } from './task.ts';
 

@@ -16,9 +16,10 @@ import { memoize } from '../../base/memoize.ts';
 import { type Millis, seconds } from '../../base/time.ts';
 import { OWNER_RULE } from '../../graph/infer/structure.ts';
 import { ownerByLabel } from '../../graph/operators/state.ts';
+import { reachable } from '../../graph/ordering/topology.ts';
 import { hasSelector } from '../../graph/selection/serving-objects.ts';
 import { isCustom, isCustomResource, kindOf } from '../../objects/kinds.ts';
-import { labelsAt, matches } from '../../objects/labels.ts';
+import { isSelectedBy } from '../../objects/labels.ts';
 import { keepsPodsRunning, podTemplatesOf } from '../../objects/pod-template.ts';
 import type { PointManifest, PointObject, PointView } from '../../objects/point-format/point.ts';
 import { isRestoredField } from './status-identity.ts';
@@ -76,11 +77,7 @@ export function runsWithoutOperator(
   // A database's Services often select labels that its Pods get only at run time.
   if (owned.some((object) => kindOf(object) === 'StatefulSet.apps')) return true;
   const isSelected = (namespace: string | undefined, labels: Readonly<Record<string, string>>): boolean =>
-    services.some(
-      (one) =>
-        one.metadata.namespace === namespace &&
-        matches({ matchLabels: labelsAt(one, 'spec', 'selector') }, labels),
-    );
+    services.some((one) => one.metadata.namespace === namespace && isSelectedBy(one, labels));
   // A Deployment beside such Pods, like Strimzi's Cruise Control, is only a helper.
   const hasOwnPods = entries.some(
     ({ key, pods = [] }) =>
@@ -108,9 +105,7 @@ export function workloadsOwnedBy(
 ): readonly string[] {
   if (!isCustom(parseRefKey(resource)?.group ?? '')) return [];
   const byOwner = ownerEdges(point.manifest);
-  const owned = new Set([resource]);
-  // Iteration also visits the keys that the loop adds.
-  for (const key of owned) for (const { from } of byOwner.get(key) ?? []) owned.add(from);
+  const owned = reachable([resource], (key) => byOwner.get(key)?.map(({ from }) => from));
   return [...owned].slice(1).filter((key) => {
     const object = point.object(key);
     return object !== undefined && podTemplatesOf(object).length > 0 && keepsPodsRunning(object);

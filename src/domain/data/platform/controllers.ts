@@ -11,7 +11,7 @@ import { backendsOf, WEBHOOK_KINDS } from '../../graph/infer/extension.ts';
 import { hasSelector } from '../../graph/selection/serving-objects.ts';
 import { granteesOf } from '../../objects/inventory.ts';
 import { isCustom, kindOf, RBAC_KINDS } from '../../objects/kinds.ts';
-import { labelsAt, matches } from '../../objects/labels.ts';
+import { isSelectedBy } from '../../objects/labels.ts';
 import { containersOf, podTemplatesOf, serviceAccountOf } from '../../objects/pod-template.ts';
 
 export const INGRESSES = { group: 'networking.k8s.io', resource: 'ingresses' } as const;
@@ -82,9 +82,7 @@ export function platformOf(all: readonly KubeObject[]): Platform {
         ]),
       );
       const extensions = (backends.get(namespace) ?? [])
-        .filter(({ service }) =>
-          matches({ matchLabels: labelsAt(service, 'spec', 'selector') }, template.labels),
-        )
+        .filter(({ service }) => isSelectedBy(service, template.labels))
         .map(({ extension }) => extension);
       return extensions.length > 0 || [...rules.values()].flat().some(writes)
         ? { key: objectKey(workload), workload, rules, extensions: [...new Set(extensions)] }

@@ -2,14 +2,11 @@
  * Determines the time as of which a recovery point matches the source. This can be later than its capture time: an
  * unchanged source needs no new point, so data loss is counted from the last check that found no changes.
  */
+
+import type { PointStatus } from '../../../api/v1alpha1/dr-scenario-points.ts';
 import { fromRfc3339, type Instant, type Millis, minutes } from '../../base/time.ts';
 
-export interface DatedPoint {
-  /** RFC 3339. */
-  readonly capturedAt: string;
-  /** RFC 3339. The last time at which the source was found to match this point. */
-  readonly confirmedAt?: string | undefined;
-}
+export type DatedPoint = Pick<PointStatus, 'capturedAt' | 'confirmedAt'>;
 
 /**
  * Prefers the confirmation time even if the capture time is later, because the capturing replica's clock may have been

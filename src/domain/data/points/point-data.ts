@@ -5,6 +5,7 @@
  */
 
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
+import type { PointStatus } from '../../../api/v1alpha1/dr-scenario-points.ts';
 import type { StoreSpec } from '../../../api/v1alpha1/dr-scenario-store.ts';
 import type { PointManifest } from '../../objects/point-format/point.ts';
 import { bucketUrl } from '../../objects/point-format/store-url.ts';
@@ -34,9 +35,7 @@ export function pointData(manifest: Pick<PointManifest, DataFields>) {
   };
 }
 
-interface PlacedPoint {
-  readonly dataRegion?: string | undefined;
-}
+type PlacedPoint = Pick<PointStatus, 'dataRegion'>;
 
 /** True if the data is in a different region, so the point is not verified for this recovery region. */
 export function isDataElsewhere<Point extends PlacedPoint>(
@@ -46,11 +45,7 @@ export function isDataElsewhere<Point extends PlacedPoint>(
   return point.dataRegion !== undefined && point.dataRegion !== recoveryRegion;
 }
 
-export interface VerifiablePoint {
-  /** When it was read back and compared with the source. */
-  readonly verifiedAt?: string | undefined;
-  readonly historyOnly?: true | undefined;
-}
+export type VerifiablePoint = Pick<PointStatus, 'verifiedAt' | 'historyOnly'>;
 
 /** Whether it matched the source of its time. That holds wherever the application has moved since. */
 export const wasVerified = ({ verifiedAt }: VerifiablePoint): boolean => verifiedAt !== undefined;
@@ -61,7 +56,7 @@ export const isVerified = (point: VerifiablePoint): boolean =>
 
 /** False only if it is known to come from another region. */
 export const isOfSource = (
-  { sourceRegion: of }: { readonly sourceRegion?: string | undefined },
+  { sourceRegion: of }: Pick<PointStatus, 'sourceRegion'>,
   sourceRegion: string | undefined,
 ): boolean => of === undefined || sourceRegion === undefined || of === sourceRegion;
 
@@ -74,9 +69,7 @@ export const asHistory = <Point extends VerifiablePoint>(point: Point): Point =>
 export const isVerifiedFor = (point: VerifiablePoint & PlacedPoint, recoveryRegion: string): boolean =>
   isVerified(point) && !isDataElsewhere(point, recoveryRegion);
 
-interface CheckedPoint extends VerifiablePoint {
-  readonly damage?: string | undefined;
-}
+type CheckedPoint = VerifiablePoint & Pick<PointStatus, 'damage'>;
 
 /** A point whose volume data is damaged stays verified. */
 export const isIntact = (point: CheckedPoint): boolean => wasVerified(point) && point.damage === undefined;
@@ -88,10 +81,8 @@ export const isUnreadable = (point: CheckedPoint): boolean =>
 // Tracks which store holds each listed point. After a scenario's store changes, the points in the previous store are the
 // only ones to fail over to until the new store has a verified point, so each of them records its store.
 
-export interface StoredPoint {
-  /** Absent if the point is in the store of the spec that was accepted when it was listed. */
-  readonly store?: StoreSpec | undefined;
-}
+/** `store` is absent if the point is in the store of the spec that was accepted when it was listed. */
+export type StoredPoint = Pick<PointStatus, 'store'>;
 
 /** @param accepted the spec that was accepted when the point was listed */
 export const storeOfPoint = ({ store }: StoredPoint, accepted: DRScenarioSpec | undefined): StoreSpec =>

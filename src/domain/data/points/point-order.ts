@@ -3,24 +3,18 @@
  * the point, and a clock that was once ahead would make every later point look old. Timestamps only break ties: between
  * points that Velero created on its own, which have no sequence, and between points from two concurrent operators.
  */
+
+import type { PointStatus } from '../../../api/v1alpha1/dr-scenario-points.ts';
 import { fromRfc3339, type Instant, instant } from '../../base/time.ts';
 
-export interface SequencedPoint {
-  readonly name: string;
-  /** One more than the highest in the store at creation. Absent if Velero created the point on its own. */
-  readonly sequence?: number | undefined;
-}
+export type SequencedPoint = Pick<PointStatus, 'name' | 'sequence'>;
 
 export interface InstantPoint extends SequencedPoint {
   readonly capturedAt: Instant;
 }
 
-interface TextPoint extends SequencedPoint {
-  /** RFC 3339. A time that cannot be parsed sorts as the oldest. */
-  readonly capturedAt: string;
-  readonly historyOnly?: true | undefined;
-  readonly store?: unknown;
-}
+/** A `capturedAt` that cannot be parsed sorts as the oldest. */
+type TextPoint = SequencedPoint & Pick<PointStatus, 'capturedAt' | 'historyOnly' | 'store'>;
 
 /** A comparator. Points without a sequence are older than all points that have one. */
 export const byNewest = (a: InstantPoint, b: InstantPoint): number =>

@@ -16,6 +16,7 @@ import {
 } from '../../../api/fields.ts';
 import { annotated, type KubeObject } from '../../../api/object.ts';
 import { formatPointer, type Pointer, parsePointer, valueAt } from '../../base/json-pointer.ts';
+import { isFinished } from '../../graph/selection/omitted-objects.ts';
 import {
   type Setting,
   sideEffectAnnotations,
@@ -23,7 +24,7 @@ import {
 } from '../../objects/external-effects.ts';
 import { isCustomResource, kindOf } from '../../objects/kinds.ts';
 import { haltSetting, VM } from '../../objects/kubevirt/kinds.ts';
-import { conditionOf } from '../../objects/status.ts';
+import { SCALED_KINDS } from '../../objects/pod-template.ts';
 import { type Change, changesOf, isStandby, STANDBY_ANNOTATION, standbyAnnotation } from './annotation.ts';
 
 export type Inert =
@@ -107,14 +108,6 @@ const PASSIVE: ReadonlySet<string> = new Set([
   'VolumeGroupSnapshotClass.groupsnapshot.storage.k8s.io',
 ]);
 
-/** Kinds that are stopped by `spec.replicas: 0`, even if the field is unset in the source. */
-const SCALED: ReadonlySet<string> = new Set([
-  'Deployment.apps',
-  'ReplicaSet.apps',
-  'ReplicationController',
-  'StatefulSet.apps',
-]);
-
 /** Kinds that `spec.suspend` stops. */
 const SUSPENDED: ReadonlySet<string> = new Set([
   'CronJob.batch',
@@ -137,7 +130,7 @@ function reasonToHoldBack(object: KubeObject, crd: KubeObject | undefined): stri
     return 'the recovery cluster creates its own, and the failover adds the missing fields';
   if (kind === 'PriorityClass.scheduling.k8s.io' && at(object, 'globalDefault') === true)
     return 'it would change the default priority of all new Pods in the recovery cluster';
-  if (kind === 'Job.batch' && hasEnded(object)) return 'it has already finished';
+  if (kind === 'Job.batch' && isFinished(object)) return 'it has already finished';
   if (kind === 'CustomResourceDefinition.apiextensions.k8s.io' && convertsByWebhook(object))
     return 'its conversion webhook is not running';
   if (!isCustomResource(object)) return undefined;
@@ -162,15 +155,12 @@ function settingsFor(object: KubeObject, crd: KubeObject | undefined): readonly 
 
 /** For a custom kind, only the CRD's scale subresource shows that `spec.replicas` controls all that it runs. */
 function isScaled(object: KubeObject, crd: KubeObject | undefined): boolean {
-  if (SCALED.has(kindOf(object))) return true;
+  if (SCALED_KINDS.has(kindOf(object))) return true;
   if (numberAt(object, 'spec', 'replicas') === undefined) return false;
   const version = object.apiVersion.slice(object.apiVersion.indexOf('/') + 1);
   const served = arrayAt(crd, 'spec', 'versions').find((each) => textAt(each, 'name') === version);
   return textAt(served, 'subresources', 'scale', 'specReplicasPath') === '.spec.replicas';
 }
-
-const hasEnded = (job: KubeObject): boolean =>
-  ['Complete', 'Failed'].some((type) => conditionOf(job, type)?.status === 'True');
 
 const convertsByWebhook = (crd: KubeObject): boolean =>
   textAt(crd, 'spec', 'conversion', 'strategy') === 'Webhook';

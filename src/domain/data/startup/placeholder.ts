@@ -11,6 +11,7 @@ import type { KubeObject } from '../../../api/object.ts';
 import { distinctName, PLACEHOLDER_LABEL } from '../../../api/ownership.ts';
 import { FENCE_EXEMPT_LABEL } from '../../../api/v1alpha1/dr-scenario-replicators.ts';
 import type { Millis } from '../../base/time.ts';
+import { REQUIRED } from '../../objects/nodes.ts';
 import { HELPER_NAME } from '../../objects/own-names.ts';
 import { conditionOf } from '../../objects/status.ts';
 import type { Member } from './members.ts';
@@ -68,7 +69,6 @@ function placeholder(member: Member, parts: Parts, settings: PlaceholderSettings
   const { namespace = '', name, uid = '' } = settings.pvc.metadata;
   const values = parts.held.map((one) => one.name);
   const lifetime = Math.ceil(settings.lifetime / 1000);
-  const required = 'requiredDuringSchedulingIgnoredDuringExecution';
   const exclusion = {
     labelSelector: {
       matchExpressions: [{ key: 'statefulset.kubernetes.io/pod-name', operator: 'In', values }],
@@ -96,7 +96,7 @@ function placeholder(member: Member, parts: Parts, settings: PlaceholderSettings
       ...spec,
       affinity: {
         ...fieldsAt(spec, 'affinity'),
-        podAntiAffinity: { ...antiAffinity, [required]: [...arrayAt(antiAffinity, required), exclusion] },
+        podAntiAffinity: { ...antiAffinity, [REQUIRED]: [...arrayAt(antiAffinity, REQUIRED), exclusion] },
       },
       activeDeadlineSeconds: lifetime,
       // One without volumes need not wait for its kubelet.

@@ -2,13 +2,12 @@
 import { arrayAt, type Fields, fieldsAt, pick } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { distinctName, PLACEHOLDER_LABEL, SCENARIO_LABEL } from '../../../api/ownership.ts';
+import { PREFERRED, REQUIRED } from '../../objects/nodes.ts';
 import { MOVER_NAME, MOVER_NAMESPACE } from '../../objects/own-names.ts';
 import { OPT_OUT_ANNOTATIONS, OPT_OUT_LABELS } from '../mover/pod.ts';
 import { SHARED_FIELDS } from './placeholder.ts';
 
 export const PROBE_PREFIX = 'antipode-probe-';
-const REQUIRED = 'requiredDuringSchedulingIgnoredDuringExecution';
-const PREFERRED = 'preferredDuringSchedulingIgnoredDuringExecution';
 
 export interface ProbeRequest {
   /** The first gives the probe its labels and constraints. The others must fit on the same node. */

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import { anObject } from '../../../../test/support/objects.ts';
 import { arrayAt } from '../../../api/fields.ts';
-import { HOST_LABEL as HOST, ZONE_LABEL as ZONE } from '../../objects/nodes.ts';
+import { HOST_LABEL as HOST, PREFERRED, REQUIRED, ZONE_LABEL as ZONE } from '../../objects/nodes.ts';
 import { transformPods } from '../transforms/transform-pods.ts';
 import { type Owner, workloadsOf } from './pod-ties.ts';
-import { firstPodScheduling, mustGiveWay, nodesFor, PREFERRED, REQUIRED, volumeOn } from './scheduling.ts';
+import { firstPodScheduling, mustGiveWay, nodesFor, volumeOn } from './scheduling.ts';
 
 /** The first letter of a node's name is its zone. `b2` is dedicated to databases. */
 const nodes = ['a1', 'a2', 'b1', 'b2'].map((name) =>

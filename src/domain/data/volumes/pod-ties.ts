@@ -5,10 +5,10 @@ import type { KubeObject } from '../../../api/object.ts';
 import { indexBy } from '../../base/alike.ts';
 import { reachable } from '../../graph/ordering/topology.ts';
 import { type Labels, matches, selectorAt } from '../../objects/labels.ts';
-import { HOST_LABEL, ZONE_LABEL } from '../../objects/nodes.ts';
+import { HOST_LABEL, PREFERRED, REQUIRED, ZONE_LABEL } from '../../objects/nodes.ts';
 import { claimNamesOf, podTemplatesOf } from '../../objects/pod-template.ts';
 import type { PodGroup } from '../../objects/point-format/pod-record.ts';
-import { commonConstraints, distinct, PREFERRED, REQUIRED, type Tie, type Workload } from './scheduling.ts';
+import { commonConstraints, distinct, type Tie, type Workload } from './scheduling.ts';
 
 /** One Pod that mounts PVCs, or all Pods of a group that mounts none. PVCs are given as `namespace/name`. */
 interface Pod {

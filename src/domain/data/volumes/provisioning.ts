@@ -126,7 +126,7 @@ const SNAPSHOT_NOT_READY = /\bsnapshot \S+ (is not ready|not bound)/i;
  * @returns why provisioning failed; undefined if the Events show no final failure
  */
 export function provisioningFailure(warnings: readonly KubeObject[]): string | undefined {
-  const last = warnings.filter((event) => textAt(event, 'reason') === PROVISIONING_FAILED).at(-1);
+  const last = warnings.findLast((event) => textAt(event, 'reason') === PROVISIONING_FAILED);
   const message = textAt(last, 'message');
   return message === undefined || RETRYABLE_ERROR.test(message) || SNAPSHOT_NOT_READY.test(message)
     ? undefined

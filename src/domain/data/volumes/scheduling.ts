@@ -15,6 +15,8 @@ import {
   isReady,
   isSchedulableNode,
   nodeExclusion,
+  PREFERRED,
+  REQUIRED,
   taintsOf,
   ZONE_LABEL,
 } from '../../objects/nodes.ts';
@@ -39,9 +41,6 @@ export interface Workload {
   /** Labels that its next Pod will probably have, and no Pod for another volume. */
   readonly labels?: Labels | undefined;
 }
-
-export const REQUIRED = 'requiredDuringSchedulingIgnoredDuringExecution';
-export const PREFERRED = 'preferredDuringSchedulingIgnoredDuringExecution';
 
 export const distinct = <T>(values: readonly T[]): T[] => uniqueBy(values, (value) => JSON.stringify(value));
 

@@ -1,7 +1,7 @@
 /** Builds the input of the admission rules from API objects, for the operator and its clients. Pure. */
 
 import type { DRExecutionSpec } from '../../../api/v1alpha1/dr-execution.ts';
-import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
+import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { OwnershipStatus } from '../../../api/v1alpha1/dr-scenario-ownership.ts';
 import type { ReplicatorStatus } from '../../../api/v1alpha1/dr-scenario-replicators.ts';
 import type { SetAsideVolume, VolumeStatus } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
@@ -13,6 +13,7 @@ import { summarizePvcData } from '../../data/volumes/data-at-risk.ts';
 import { nameOfData } from '../../data/volumes/uncopied-data.ts';
 import type { RegionAccess } from '../../records/access/grant.ts';
 import { moves, opensDatabase } from '../../records/journal/plan-kind.ts';
+import type { ScenarioObject } from '../../records/scenario/facts.ts';
 import {
   effectiveSpec,
   reversalOf,
@@ -91,10 +92,7 @@ export interface AdmissionFacts {
   readonly now: Instant;
 }
 
-interface Scenario {
-  readonly uid: string | undefined;
-  readonly status: DRScenarioStatus;
-}
+type Scenario = Pick<ScenarioObject, 'uid' | 'status'>;
 
 /**
  * @param others the scenario's executions, without the one to admit

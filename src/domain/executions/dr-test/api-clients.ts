@@ -5,10 +5,10 @@
 import { arrayAt, at, isFields, textAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey, refKey } from '../../../api/object.ts';
 import { mapFields } from '../../data/transforms/rewrite.ts';
-import type { Inventory } from '../../objects/inventory.ts';
+import { bindingsOfWorkload, type Inventory } from '../../objects/inventory.ts';
 import { kindOf } from '../../objects/kinds.ts';
 import { matches } from '../../objects/labels.ts';
-import { containersOf, podTemplatesOf, serviceAccountOf } from '../../objects/pod-template.ts';
+import { containersOf, podTemplatesOf } from '../../objects/pod-template.ts';
 import { type PodGroup } from './network-policies.ts';
 
 /** `confined`: its Roles cannot start a Pod, change a NetworkPolicy or make an operator act. */
@@ -65,18 +65,14 @@ export function bindingWithOwnRole(
 /** @param inventory the objects of the test */
 export function apiAccessOf(workload: KubeObject, inventory: Inventory): ApiAccess {
   const { objects } = inventory;
-  const roles = podTemplatesOf(workload)
-    .flatMap((template) =>
-      inventory.bindingsOf(workload.metadata.namespace ?? '', serviceAccountOf(template)),
-    )
-    .flatMap((binding) => {
-      const [kind = '', name = ''] = ['kind', 'name'].map((field) =>
-        textAt(objects.get(refKey(binding)), 'roleRef', field),
-      );
-      // OpenShift binds these to ServiceAccounts that never send a request.
-      if (kind === 'ClusterRole' && /^system:(image-puller$|openshift:scc:)/.test(name)) return [];
-      return [objects.get(refKey({ ...binding, kind, name }))];
-    });
+  const roles = bindingsOfWorkload(workload, inventory).flatMap((binding) => {
+    const [kind = '', name = ''] = ['kind', 'name'].map((field) =>
+      textAt(objects.get(refKey(binding)), 'roleRef', field),
+    );
+    // OpenShift binds these to ServiceAccounts that never send a request.
+    if (kind === 'ClusterRole' && /^system:(image-puller$|openshift:scc:)/.test(name)) return [];
+    return [objects.get(refKey({ ...binding, kind, name }))];
+  });
   // A ClusterRole is that of the recovery region, so its rules are not known.
   if (roles.includes(undefined)) return 'wide';
   const rules = roles.flatMap((role) => arrayAt(role, 'rules'));

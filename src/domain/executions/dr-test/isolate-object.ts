@@ -3,7 +3,7 @@
  * or on behalf of the live application, are omitted with a reason, because the test does not cover them. Pure.
  */
 import { arrayAt, at, type Fields, fieldsAt, isFields, numberAt, omit, textAt } from '../../../api/fields.ts';
-import { groupOf, type KubeObject } from '../../../api/object.ts';
+import type { KubeObject } from '../../../api/object.ts';
 import { withField } from '../../data/standby/inert.ts';
 import { IDENTITY_ANNOTATIONS } from '../../objects/cloud-identity.ts';
 import {
@@ -11,7 +11,7 @@ import {
   sideEffectAnnotations,
   withoutExternalAddress,
 } from '../../objects/external-effects.ts';
-import { isCustom, kindOf } from '../../objects/kinds.ts';
+import { isCustomResource, kindOf } from '../../objects/kinds.ts';
 import { DATA_VOLUME, VM } from '../../objects/kubevirt/kinds.ts';
 import { podTemplatesOf } from '../../objects/pod-template.ts';
 import { untracked } from './test-metadata.ts';
@@ -111,7 +111,7 @@ function reasonToOmit(object: KubeObject, allowed: ReadonlySet<string>): string 
   const listed = OMITTED_KINDS[kind];
   if (listed !== undefined) return listed;
   const isAllowed = allowed.has(kind) || (allowed.has(VM) && VM_PARTS.includes(kind));
-  if (isCustom(groupOf(object.apiVersion)) && !isAllowed)
+  if (isCustomResource(object) && !isAllowed)
     return 'its controller might act outside the DR test, on the same bucket or database as production';
   for (const { spec } of podTemplatesOf(object)) {
     if (spec['hostNetwork'] === true)
@@ -207,7 +207,5 @@ function withoutHostPorts(container: unknown): unknown {
   return { ...container, ports: ports.map((port) => (isFields(port) ? omit(port, ['hostPort']) : port)) };
 }
 
-const has = (object: KubeObject, path: Setting['path']): boolean => {
-  const parent = fieldsAt(object, ...path.slice(0, -1));
-  return parent !== undefined && String(path.at(-1)) in parent;
-};
+const has = (object: KubeObject, path: Setting['path']): boolean =>
+  String(path.at(-1)) in (fieldsAt(object, ...path.slice(0, -1)) ?? {});

@@ -1,17 +1,10 @@
 /** Decides which labels and annotations the namespaces and objects of a DR test take from the source. Pure. */
 
-import type { KubeObject } from '../../../api/object.ts';
+import { filterFields } from '../../../api/fields.ts';
+import type { KubeObject, ObjectMeta } from '../../../api/object.ts';
 import { INSTANCE_LABEL, isTrackingKey } from '../../graph/gitops/tracking.ts';
 
-type StringMap = Readonly<Record<string, string>>;
-
-export interface NamespaceMetadata {
-  readonly labels?: StringMap;
-  readonly annotations?: StringMap;
-}
-
-const only = (isKept: (key: string) => boolean, map: StringMap = {}): StringMap =>
-  Object.fromEntries(Object.entries(map).filter(([key]) => isKept(key)));
+export type NamespaceMetadata = Pick<ObjectMeta, 'labels' | 'annotations'>;
 
 /**
  * Labels can give a namespace access to production ones, so only Pod Security labels are copied unasked. OpenShift's
@@ -24,12 +17,12 @@ export function testNamespaceMetadata(
   const { labels, annotations } = source?.metadata ?? {};
   const isCopied = (prefix: string) => (key: string) => requested.includes(key) || key.startsWith(prefix);
   return {
-    labels: only(isCopied('pod-security.kubernetes.io/'), labels),
-    annotations: only(isCopied('openshift.io/sa.scc.'), annotations),
+    labels: filterFields(labels, isCopied('pod-security.kubernetes.io/')),
+    annotations: filterFields(annotations, isCopied('openshift.io/sa.scc.')),
   };
 }
 
-const IGNORED_BY_ARGO_CD: StringMap = {
+const IGNORED_BY_ARGO_CD = {
   'argocd.argoproj.io/compare-options': 'IgnoreExtraneous',
   'argocd.argoproj.io/sync-options': 'Prune=false',
 };
@@ -38,11 +31,11 @@ const IGNORED_BY_ARGO_CD: StringMap = {
 export function untracked(object: KubeObject): KubeObject {
   const { labels, annotations, ...metadata } = object.metadata;
   // A Service may select a Pod by any of its labels.
-  const keptLabels = only((key) => object.kind === 'Pod' || !isTrackingKey(key), labels);
+  const keptLabels = filterFields(labels, (key) => object.kind === 'Pod' || !isTrackingKey(key));
   // The instance label must stay, because operators and Services select by it.
   const isStillTracked = Object.keys(keptLabels).some((key) => key === INSTANCE_LABEL || isTrackingKey(key));
   const keptAnnotations = {
-    ...only((key) => !isTrackingKey(key), annotations),
+    ...filterFields(annotations, (key) => !isTrackingKey(key)),
     ...(isStillTracked && IGNORED_BY_ARGO_CD),
   };
   return {

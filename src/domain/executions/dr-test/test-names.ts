@@ -3,16 +3,16 @@
  * resolve names through the cluster's DNS, so the Service addresses in them and in their settings are rewritten. Pure.
  */
 import { arrayAt, at, type Fields, fieldsAt, isFields, numberAt, textAt } from '../../../api/fields.ts';
-import { groupOf, type KubeObject, objectKey } from '../../../api/object.ts';
+import { type KubeObject, objectKey, withMetadata } from '../../../api/object.ts';
 import { firstFew } from '../../base/first-few.ts';
 import { owningCustomResource } from '../../data/operators/operator-managed.ts';
 import { withField } from '../../data/standby/inert.ts';
 import { mapFields, mapItems } from '../../data/transforms/rewrite.ts';
 import { ruleMatchesOf } from '../../graph/references.ts';
 import { type Path, pathText } from '../../objects/field-path.ts';
-import { buildInventory, type Inventory } from '../../objects/inventory.ts';
-import { isCustom } from '../../objects/kinds.ts';
-import { containersOf, mountsPvcs, podTemplatesOf, serviceAccountOf } from '../../objects/pod-template.ts';
+import { bindingsOfWorkload, buildInventory, type Inventory } from '../../objects/inventory.ts';
+import { isCustomResource } from '../../objects/kinds.ts';
+import { containersOf, mountsPvcs, podTemplatesOf } from '../../objects/pod-template.ts';
 import {
   type ApiAccess,
   apiAccessOf,
@@ -56,10 +56,7 @@ function namingOf(object: KubeObject, inventory: Inventory, image: string | unde
   // An operator recreates its workloads, without our changes.
   if (owningCustomResource(object, { object: (key) => inventory.objects.get(key) }) !== undefined)
     return { kind: 'Rewritten' };
-  const hasRole = podTemplatesOf(object).some(
-    (template) =>
-      inventory.bindingsOf(object.metadata.namespace ?? '', serviceAccountOf(template)).length > 0,
-  );
+  const hasRole = bindingsOfWorkload(object, inventory).length > 0;
   // A client of the API server needs the namespace in which it has permissions, but its data may need the other.
   return { kind: hasRole && !mountsPvcs(object) ? 'OriginalHosts' : 'OriginalHostsAndNamespace', image };
 }
@@ -74,9 +71,7 @@ export function testNames({ objects, namespaces, rewrite, image }: NamingInput):
       .flatMap((key) => inventory.objects.get(key) ?? []);
   const withSettings = (object: KubeObject) => [object, ...settingsOf(object)].map(objectKey);
   const keeps = (object: KubeObject): boolean => namingOf(object, inventory, image).kind !== 'Rewritten';
-  const readers = objects.filter(
-    (object) => podTemplatesOf(object).length > 0 || isCustom(groupOf(object.apiVersion)),
-  );
+  const readers = objects.filter((object) => podTemplatesOf(object).length > 0 || isCustomResource(object));
   const kept = new Set(readers.filter(keeps).flatMap(withSettings));
   // Rewritten addresses work for every reader, and original ones only through the proxy.
   for (const key of readers.filter((object) => !keeps(object)).flatMap(withSettings)) kept.delete(key);
@@ -97,7 +92,7 @@ export function testNames({ objects, namespaces, rewrite, image }: NamingInput):
       ...changedNameFields(workload, { settings: settingsOf(workload), readdress, seesSourceNamespace }),
       ...apiVariables(workload).flatMap((name) => (isApiSetting(name) ? [] : `the variable ${name}`)),
     ];
-    const key = objectKey({ ...workload, metadata: { ...workload.metadata, namespace: source } });
+    const key = objectKey(withMetadata(workload, { namespace: source }));
     return fields.length === 0 ? [] : [[key, fields] as const];
   });
   const roles = objects.filter(({ kind }) => kind === 'Role');

@@ -15,19 +15,11 @@ import { isLiftedBy } from '../admission/admission-rules.ts';
 import { isAutomatic } from '../admission/admit.ts';
 import { isUnused, type RegionFacts } from '../health/region-facts.ts';
 import { executionName } from './automatic-failover.ts';
-import type { Candidate } from './order.ts';
 
 export interface Start {
   readonly startedAt: Instant;
   /** Changes when the failover progresses, but not on failed attempts. Undefined if it is paused or has ended. */
   readonly progress: number | undefined;
-}
-
-/** Keys are `namespace/name` of executions. */
-export interface QueueSnapshot {
-  readonly started: ReadonlyMap<string, Start>;
-  readonly refused: ReadonlySet<string>;
-  readonly candidates: readonly Candidate[];
 }
 
 /** Keys are region names. */
@@ -42,12 +34,13 @@ export const verdictsOf = (regions: readonly KubeObject[]): Verdicts =>
     }),
   );
 
+/** Keys are `namespace/name` of executions. */
 export function queueSnapshotOf(
   scenarios: readonly KubeObject[],
   executions: readonly KubeObject[],
   verdicts: Verdicts,
   rank = priorityOf,
-): QueueSnapshot {
+) {
   const automatic = executions.filter(isAutomatic);
   const created = new Set(automatic.map((object) => keyOf(object)));
   const byKey = new Map(scenarios.map((object) => [keyOf(object), object]));

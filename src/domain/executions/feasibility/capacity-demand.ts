@@ -7,7 +7,7 @@ import { type KubeObject, mainOwnerOf, objectKey, parseRefKey } from '../../../a
 import { type Amounts, amountsAt, maxAmounts, plus, sumOf } from '../../base/quantity.ts';
 import { isCustomResource, kindOf, ownerKey } from '../../objects/kinds.ts';
 import { type Labels, matches, selectorAt } from '../../objects/labels.ts';
-import { HOST_LABEL } from '../../objects/nodes.ts';
+import { HOST_LABEL, REQUIRED } from '../../objects/nodes.ts';
 import { podTemplatesOf } from '../../objects/pod-template.ts';
 import type { PodGroup } from '../../objects/point-format/pod-record.ts';
 import type { PointObject } from '../../objects/point-format/point.ts';
@@ -215,12 +215,10 @@ const usesHostPort = (spec: unknown): boolean =>
 
 /** The topology keys of the required anti-affinities to a pod's own labels. */
 const keysApart = (spec: unknown, labels: Labels): readonly string[] =>
-  arrayAt(spec, 'affinity', 'podAntiAffinity', 'requiredDuringSchedulingIgnoredDuringExecution').flatMap(
-    (term) => {
-      const selector = selectorAt(term, 'labelSelector');
-      return selector !== undefined && matches(selector, labels) ? (textAt(term, 'topologyKey') ?? []) : [];
-    },
-  );
+  arrayAt(spec, 'affinity', 'podAntiAffinity', REQUIRED).flatMap((term) => {
+    const selector = selectorAt(term, 'labelSelector');
+    return selector !== undefined && matches(selector, labels) ? (textAt(term, 'topologyKey') ?? []) : [];
+  });
 
 /**
  * Matches pods in the recovery cluster to the workloads of a recovery point, so that pods from an earlier recovery are

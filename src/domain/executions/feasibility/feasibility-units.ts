@@ -2,14 +2,12 @@
 
 import { firstFew } from '../../base/first-few.ts';
 import { reachable } from '../../graph/ordering/topology.ts';
-import type { PointManifest } from '../../objects/point-format/point.ts';
-import { type ConflictingPoint, conflictsOf } from '../../records/journal/conflicts.ts';
+import type { PointView } from '../../objects/point-format/point.ts';
+import { conflictsOf } from '../../records/journal/conflicts.ts';
 import type { Finding } from '../../records/scenario/feasibility-finding.ts';
 import { type PlanInput, planSteps } from '../plan.ts';
 
-interface Point extends ConflictingPoint {
-  readonly manifest: Pick<PointManifest, 'units' | 'edges'>;
-}
+type Point = PointView<'units' | 'edges'>;
 
 /** Only this many findings get a list of units. The status only counts the rest. */
 const MAX_DETAILED_FINDINGS = 64;

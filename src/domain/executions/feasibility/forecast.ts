@@ -144,8 +144,10 @@ function unitLeg(
   const replay = sumOf(volumes, ({ claim, replayBytes = 0 }) => (objects.includes(claim) ? replayBytes : 0));
   return {
     step: id,
-    apply: expected(apply, applyPrior(objects.length), quantile),
-    wait: millis(expected(ready, withAttachments(readyPrior(id), attached), quantile) + replay / REPLAY_RATE),
+    apply: expected(apply, repeated(APPLY_PER_OBJECT, objects.length), quantile),
+    wait: millis(
+      expected(ready, repeated(ATTACH, attached, readyPrior(id)), quantile) + replay / REPLAY_RATE,
+    ),
     basis: basisOf(ready),
   };
 }
@@ -223,14 +225,10 @@ const RECONCILED = prior(5, 60);
 /** Attaching a cloud disk, which may first have to leave another node. */
 const ATTACH = prior(15, 45);
 
-const withAttachments = ({ p50, p95 }: Prior, count: number): Prior => ({
-  p50: millis(p50 + ATTACH.p50 * count),
-  p95: millis(p95 + ATTACH.p95 * count),
+const repeated = (each: Prior, count: number, base = prior(0, 0)): Prior => ({
+  p50: millis(base.p50 + each.p50 * count),
+  p95: millis(base.p95 + each.p95 * count),
 });
-
-function applyPrior(objects: number): Prior {
-  return { p50: millis(APPLY_PER_OBJECT.p50 * objects), p95: millis(APPLY_PER_OBJECT.p95 * objects) };
-}
 
 /** @param unit id of a unit: the refKey of its main object */
 export function readyPrior(unit: string): Prior {

@@ -56,11 +56,10 @@ describe('the authoritative servers of a record', () => {
   test('match partially when some are unreachable and the rest agree', () => {
     expect(classifyAnswers(desired, views(right, silent))).toMatchObject({
       kind: 'partial',
-      silent: ['ns2'],
+      message: expect.stringContaining('could not be checked: ns2'),
     });
     expect(classifyAnswers(desired, views(right, unable))).toMatchObject({
       kind: 'partial',
-      silent: ['ns2'],
       message: expect.stringContaining('ns2 refused the query'),
     });
   });
@@ -107,7 +106,6 @@ describe('a host name whose zone answers with addresses, as Route 53 does with a
     const result = classifyAnswers(alias, views(right, answers(['192.0.2.1', '192.0.2.7']), silent), hosts);
     expect(result).toMatchObject({
       kind: 'partial',
-      silent: ['ns3'],
       message: expect.stringMatching(
         /on ns1.*; ns2 .*192\.0\.2\.7 is not among.*; could not be checked: ns3/,
       ),

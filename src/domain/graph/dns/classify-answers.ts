@@ -126,7 +126,7 @@ export interface ServerView {
 export type AnswerClass =
   | { readonly kind: 'matches'; readonly message: string }
   /** At least one server answers and none contradicts, but some are unreachable or inconclusive. */
-  | { readonly kind: 'partial'; readonly silent: readonly string[]; readonly message: string }
+  | { readonly kind: 'partial'; readonly message: string }
   | { readonly kind: 'differs'; readonly message: string };
 
 /** @param hosts the resolved addresses of the published host name; see `needsHosts` */
@@ -151,7 +151,6 @@ export function classifyAnswers(desired: Desired, views: readonly ServerView[], 
   if (silent.length === 0 && inconclusive.length === 0) return { kind: 'matches', message };
   return {
     kind: 'partial',
-    silent: silent.map(({ server }) => server),
     message: errors.length === 0 ? message : `${message}; could not be checked: ${errors.join('; ')}`,
   };
 }
@@ -181,10 +180,9 @@ function kindOf(reply: ServerReply): AnswerKind {
 
 /** Returns the name's own address records across all servers, or undefined if no server answered. */
 export function addressesServed(views: readonly ServerView[]): readonly string[] | undefined {
-  const parts = views.filter(({ reply }) => isDefiniteReply(reply));
-  if (parts.length === 0) return undefined;
+  if (!views.some(({ reply }) => isDefiniteReply(reply))) return undefined;
   return canonical(
-    parts.flatMap(({ reply }) =>
+    views.flatMap(({ reply }) =>
       reply.kind === 'answers' && kindOf(reply) === 'addresses' ? servedValues(reply) : [],
     ),
   );

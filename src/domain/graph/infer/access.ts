@@ -184,6 +184,6 @@ function aggregated(role: KubeObject, inventory: Inventory): readonly FoundRefer
 /** Returns the selectors of an aggregated ClusterRole. The list is empty for a role that defines its own rules. */
 export function aggregationSelectors(role: KubeObject): readonly LabelSelector[] {
   return arrayAt(role, 'aggregationRule', 'clusterRoleSelectors').flatMap(
-    (selector) => selectorAt({ selector }, 'selector') ?? [],
+    (selector) => selectorAt(selector) ?? [],
   );
 }

@@ -10,6 +10,7 @@ import { indexBy } from '../../base/alike.ts';
 import { type Inventory, perInventory } from '../../objects/inventory.ts';
 import { kindOf } from '../../objects/kinds.ts';
 import { LabelIndex, selectorAt } from '../../objects/labels.ts';
+import { REQUIRED } from '../../objects/nodes.ts';
 import { podTemplatesOf } from '../../objects/pod-template.ts';
 import { POD_KINDS } from './pods.ts';
 import { defineRule, MAX_AWAITED_WORKLOADS, type Rule, referenceByKey } from './rule.ts';
@@ -78,8 +79,6 @@ const policiesByWorkload = perInventory((inventory) => {
     ),
   );
 });
-
-const REQUIRED = 'requiredDuringSchedulingIgnoredDuringExecution';
 
 /**
  * Infers dependencies from required pod affinity, which leaves a pod pending until a matching pod runs. The edges

@@ -48,15 +48,11 @@ export const dataReferences: readonly OperatorReference[] = [
     to: ['ImageCatalog.postgresql.cnpg.io', 'ClusterImageCatalog.postgresql.cnpg.io'],
     description: 'A PostgreSQL cluster takes its image from a catalog.',
   }),
-  cluster('cnpg-s3-credentials', 'spec.backup.barmanObjectStore.s3Credentials.*', {
-    description: 'A PostgreSQL cluster is backed up with the credentials in a Secret.',
-  }),
-  cluster('cnpg-azure-credentials', 'spec.backup.barmanObjectStore.azureCredentials.*', {
-    description: 'A PostgreSQL cluster is backed up with the credentials in a Secret.',
-  }),
-  cluster('cnpg-google-credentials', 'spec.backup.barmanObjectStore.googleCredentials.*', {
-    description: 'A PostgreSQL cluster is backed up with the credentials in a Secret.',
-  }),
+  ...['s3', 'azure', 'google'].map((cloud) =>
+    cluster(`cnpg-${cloud}-credentials`, `spec.backup.barmanObjectStore.${cloud}Credentials.*`, {
+      description: 'A PostgreSQL cluster is backed up with the credentials in a Secret.',
+    }),
+  ),
   cluster('cnpg-external-password', 'spec.externalClusters[*].password', {
     description: 'A PostgreSQL cluster logs in to another with the password in a Secret.',
   }),

@@ -7,9 +7,9 @@
 import { arrayAt, textAt } from '../../../api/fields.ts';
 import { groupOf, type KubeObject, refKey } from '../../../api/object.ts';
 import { compareText } from '../../base/sorting.ts';
-import type { Inventory } from '../../objects/inventory.ts';
+import { bindingsOfWorkload, type Inventory } from '../../objects/inventory.ts';
 import { isCustom, kindOf } from '../../objects/kinds.ts';
-import { podTemplatesOf, serviceAccountOf, WORKLOAD_KINDS } from '../../objects/pod-template.ts';
+import { WORKLOAD_KINDS } from '../../objects/pod-template.ts';
 import { ATTACHING_RULES } from '../infer/admission.ts';
 import { backendsOf, WEBHOOK_KINDS } from '../infer/extension.ts';
 import { readinessSignalsOf } from '../readiness/signals.ts';
@@ -127,10 +127,7 @@ function selfRegisteringBackends(configuration: KubeObject, inventory: Inventory
   const { objects } = inventory;
   const mayWrite = (workload: KubeObject | undefined): boolean =>
     workload !== undefined &&
-    podTemplatesOf(workload)
-      .flatMap((template) =>
-        inventory.bindingsOf(workload.metadata.namespace ?? '', serviceAccountOf(template)),
-      )
+    bindingsOfWorkload(workload, inventory)
       .map((binding) => textAt(objects.get(refKey(binding)), 'roleRef', 'name'))
       .flatMap((role) => arrayAt(objects.get(`ClusterRole.rbac.authorization.k8s.io/${role}`), 'rules'))
       .some(

@@ -2,6 +2,7 @@
 import { at, numberAt, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { kindOf } from '../../objects/kinds.ts';
+import { SCALED_KINDS } from '../../objects/pod-template.ts';
 import { conditionOf } from '../../objects/status.ts';
 import type { Readiness, ReadinessRule } from '../types.ts';
 import { awaitObservedGeneration, describeCondition, failed, progressing, ready } from './verdict.ts';
@@ -62,13 +63,7 @@ export interface Replicas {
 export function replicasOf(object: KubeObject): Replicas | undefined {
   const kind = kindOf(object);
   if (kind === 'DaemonSet.apps') return daemonsOf(object);
-  const isScaled = [
-    'Deployment.apps',
-    'StatefulSet.apps',
-    'ReplicaSet.apps',
-    'ReplicationController',
-  ].includes(kind);
-  return isScaled ? scaleOf(object) : undefined;
+  return SCALED_KINDS.has(kind) ? scaleOf(object) : undefined;
 }
 
 interface Counts extends Replicas {

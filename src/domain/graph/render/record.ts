@@ -50,9 +50,7 @@ export function recordOf(manifest: Omit<PointManifest, 'archive'>): GraphRecord 
     point: name,
     ...(sequence === undefined ? {} : { sequence }),
     capturedAt,
-    objects: manifest.objects.map(({ key, bytes, why }) =>
-      why === undefined ? { key, bytes } : { key, bytes, why },
-    ),
+    objects: manifest.objects.map(({ key, bytes, why }) => ({ key, bytes, ...(why && { why }) })),
     units,
     edges,
     longestPath,

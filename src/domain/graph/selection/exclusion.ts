@@ -43,20 +43,15 @@ export function patternMatcher(
   return (ref) => matchers.some((matches) => matches(ref));
 }
 
-interface ObjectNameMatcher {
-  readonly name: string;
-  matches(ref: ObjectRef): boolean;
-}
-
 /** Parses an object name such as `secret/shop/db`. Returns undefined if the text is malformed. */
-export function parseObjectName(text: string, lookup: KindLookup = NO_LOOKUP): ObjectNameMatcher | undefined {
+export function parseObjectName(text: string, lookup: KindLookup = NO_LOOKUP) {
   const [kind = '', second = '', third, ...more] = text.split('/');
   if (kind === '' || second === '' || third === '' || more.length > 0) return undefined;
   const [namespace, name] = third === undefined ? [undefined, second] : [second, third];
   const matchesKind = kindMatcher([kind], lookup);
   return {
     name,
-    matches: (ref) =>
+    matches: (ref: ObjectRef) =>
       ref.name === name && (namespace === undefined || ref.namespace === namespace) && matchesKind(ref),
   };
 }

@@ -92,11 +92,9 @@ export function staleElectionKeys(
 export function hasPodEndpoints(object: KubeObject): boolean {
   const isPodAddress = (address: unknown): boolean =>
     textAt(address, 'targetRef', 'kind') === 'Pod' || textAt(address, 'nodeName') !== undefined;
-  const subsets = arrayAt(object, 'subsets');
-  return (
-    arrayAt(object, 'endpoints').some(isPodAddress) ||
-    subsets.some((subset) =>
-      [...arrayAt(subset, 'addresses'), ...arrayAt(subset, 'notReadyAddresses')].some(isPodAddress),
-    )
-  );
+  const addresses = arrayAt(object, 'subsets').flatMap((subset) => [
+    ...arrayAt(subset, 'addresses'),
+    ...arrayAt(subset, 'notReadyAddresses'),
+  ]);
+  return [...arrayAt(object, 'endpoints'), ...addresses].some(isPodAddress);
 }

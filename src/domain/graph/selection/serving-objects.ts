@@ -14,7 +14,7 @@ import { type KubeObject, type ObjectRef, objectKey, refKey, refOf } from '../..
 import { aggregatedVersionOf, cachedInventory, granteesOf } from '../../objects/inventory.ts';
 import { type KindLookup, kindName, kindOf } from '../../objects/kinds.ts';
 import { VMI } from '../../objects/kubevirt/kinds.ts';
-import { type LabelSelector, labelsAt, matches, selectorAt } from '../../objects/labels.ts';
+import { isSelectedBy, type LabelSelector, labelsAt, matches, selectorAt } from '../../objects/labels.ts';
 import { podTemplatesOf, serviceAccountOf, WORKLOAD_KINDS } from '../../objects/pod-template.ts';
 import { helmReleasesOf } from '../gitops/helm-releases.ts';
 import { describeTracker, helmReleaseOf, isHelmRecord } from '../gitops/tracking.ts';
@@ -215,7 +215,7 @@ function backendOfKnownService(object: KubeObject, { services }: KnownIndex): Re
   const [service] = podTemplatesOf(object).flatMap(({ labels }) =>
     Object.entries(labels)
       .flatMap(([label, value]) => services.get(labelKey(object, label, value)) ?? [])
-      .filter((one) => matches({ matchLabels: labelsAt(one, 'spec', 'selector') }, labels)),
+      .filter((one) => isSelectedBy(one, labels)),
   );
   return servedBy(service && objectKey(service), 'answers-service', 'metadata.labels');
 }

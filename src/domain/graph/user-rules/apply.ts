@@ -42,22 +42,17 @@ const MAX_NAME_LENGTH = 2048;
  *   kind.
  */
 function nameResolver(keys: Iterable<string>): (text: string) => ResolvedName {
-  const keysByShortName = new Map<string, string[]>();
-  const groups = new Map<string, Set<string>>();
   const all = new Set(keys);
-  for (const key of all) {
-    const ref = parseRefKey(key);
-    if (ref === undefined) continue;
-    const shortName = refKey({ ...ref, group: '' });
-    keysByShortName.getOrInsert(shortName, []).push(key);
-    groups.getOrInsert(ref.kind, new Set()).add(ref.group);
-  }
+  const refs = [...all].flatMap((key) => parseRefKey(key) ?? []);
+  const byShortName = Map.groupBy(refs, (ref) => refKey({ ...ref, group: '' }));
+  const groups = new Map<string, Set<string>>();
+  for (const { kind, group } of refs) groups.getOrInsert(kind, new Set()).add(group);
   return (text) => {
     const ref = text.length > MAX_NAME_LENGTH ? undefined : parseRefKey(text);
     if (ref === undefined) return { kind: 'not-a-name' };
     if (all.has(text)) return { kind: 'object', key: text };
     if (ref.group !== '') return { kind: 'missing', ref };
-    const candidates = keysByShortName.get(text) ?? [];
+    const candidates = byShortName.get(text)?.map(refKey) ?? [];
     const [only] = candidates;
     if (only !== undefined && candidates.length === 1) return { kind: 'object', key: only };
     if (candidates.length > 1) return { kind: 'ambiguous', candidates: candidates.toSorted(compareText) };
@@ -208,7 +203,11 @@ function reportOnce(run: Run, finding: RuleFinding): void {
 /** @returns whether the number of dependencies is within the limit */
 function addMatching(run: Run, dependants: readonly VisibleObject[]): boolean {
   if (dependants.length === 0) return true;
-  const { alone, together } = splitPair(run.rule.needs.expression);
+  // The parts that do not mention `object` are evaluated once per object instead of once per pair, which makes the
+  // typical rule (`other.kind == … && …`) cheap. A failure counts as false in both groups, so the result is the same.
+  const { alone = [], together = [] } = Object.groupBy(conjuncts(run.rule.needs.expression), (part) =>
+    mentions(part, 'object') ? 'together' : 'alone',
+  );
   const others = alone.length === 0 ? run.index.all : select(run, 'needs.match', conjunction(alone), 'other');
   const trials = new Trials(conjunction(together), run.meter);
   const unmatched: string[] = [];
@@ -227,19 +226,6 @@ function addMatching(run: Run, dependants: readonly VisibleObject[]): boolean {
   if (example !== undefined && !run.rule.optional && run.findings.length === 0)
     run.findings.push(nothingFound(locationOf(run, example), unmatched));
   return true;
-}
-
-/**
- * Splits a pair condition into the part that does not mention `object` and the rest. The first part is evaluated
- * once per object instead of once per pair, which makes the typical rule (`other.kind == … && …`) cheap. A failure
- * counts as false in both parts, so the split does not change the result.
- */
-function splitPair(expression: Expression): Record<'alone' | 'together', readonly Expression[]> {
-  const parts = conjuncts(expression);
-  return {
-    alone: parts.filter((part) => !mentions(part, 'object')),
-    together: parts.filter((part) => mentions(part, 'object')),
-  };
 }
 
 function conjunction([first = { op: 'value', value: true }, ...others]: readonly Expression[]): Expression {

@@ -4,7 +4,7 @@
  * alternative, so that they do not surface later during evaluation.
  */
 import { type ASTNode, Environment, ParseError } from '@marcbachmann/cel-js';
-import type { Expression, Literal, Macro, Operator } from './expression.ts';
+import { type Expression, type Literal, MACROS, type Operator } from './expression.ts';
 import { FUNCTIONS } from './functions.ts';
 import { OPERATORS } from './operators.ts';
 
@@ -93,8 +93,6 @@ class Refusal extends Error {
     this.column = start + 1;
   }
 }
-
-const MACROS: readonly Macro[] = ['all', 'exists', 'exists_one', 'filter', 'map'];
 
 /**
  * @param nested the number of enclosing macros

@@ -15,7 +15,7 @@ import { describeType, Failure, fieldOf, isList, isNumber, itemsOf, valueOf } fr
 export interface Scope {
   readonly name: string;
   readonly value: unknown;
-  readonly outer?: Scope;
+  readonly outer?: Scope | undefined;
 }
 
 /**
@@ -108,11 +108,9 @@ function macro(
   const over = evaluate(expression.over, scope, meter);
   const items = over instanceof Failure ? over : itemsOf(over, meter);
   if (items instanceof Failure) return items;
-  const inner = (item: unknown): Scope => {
-    const value = valueOf(item, expression.variable);
-    return { name: expression.variable, value, ...(scope === undefined ? {} : { outer: scope }) };
-  };
-  const run = (body: Expression, item: unknown) => evaluate(body, inner(item), meter);
+  const { variable: name } = expression;
+  const run = (body: Expression, item: unknown) =>
+    evaluate(body, { name, value: valueOf(item, name), outer: scope }, meter);
   const { macro: kind, body } = expression;
   if (kind === 'all' || kind === 'exists')
     return quantify(items, kind === 'exists', (item) => run(body, item));

@@ -6,7 +6,7 @@
 
 import { isFields, textAt } from '../../../api/fields.ts';
 
-export type Macro = 'all' | 'exists' | 'exists_one' | 'filter' | 'map';
+export const MACROS = ['all', 'exists', 'exists_one', 'filter', 'map'] as const;
 export type Operator = '==' | '!=' | 'in' | '+' | '-' | '*' | '/' | '%' | '<' | '<=' | '>' | '>=';
 export type Literal = string | number | bigint | boolean | null;
 
@@ -36,7 +36,7 @@ export type Expression =
   | { readonly op: 'call'; readonly name: string; readonly args: readonly Expression[] }
   | {
       readonly op: 'macro';
-      readonly macro: Macro;
+      readonly macro: (typeof MACROS)[number];
       readonly over: Expression;
       readonly variable: string;
       readonly body: Expression;

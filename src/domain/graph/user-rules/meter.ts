@@ -35,12 +35,11 @@ export type Limit = 'evaluation' | 'rule' | 'total';
  * because `||`, `exists` and `all` continue after a failure and would keep spending.
  */
 export class OverBudgetError extends Error {
-  readonly code = 'OverBudget';
+  override readonly name = 'OverBudgetError';
   readonly limit: Limit;
 
   constructor(limit: Limit, steps: number) {
     super(`more than ${steps} steps`);
-    this.name = 'OverBudgetError';
     this.limit = limit;
   }
 }

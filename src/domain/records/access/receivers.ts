@@ -25,9 +25,8 @@ export function isReceiverUrlAllowed(url: string, allowed: readonly string[] | u
 
 /** Resolves `..` as the request would, and appends a slash so that a prefix matches only whole path segments. */
 function normalize(url: string): string | undefined {
-  if (!URL.canParse(url)) return undefined;
-  const { protocol, host, pathname } = new URL(url);
-  return `${protocol}//${host}${pathname}`.replace(/\/*$/, '/');
+  const parsed = URL.parse(url) ?? undefined;
+  return parsed && `${parsed.protocol}//${parsed.host}${parsed.pathname}`.replace(/\/*$/, '/');
 }
 
 /**

@@ -17,6 +17,7 @@ import type { Denial } from '../../base/denial.ts';
 import { APPLICATION_SET, DEPLOYER_GROUPS } from '../../graph/gitops/deployers.ts';
 import { backendsOf, WEBHOOK_KINDS } from '../../graph/infer/extension.ts';
 import { KUBE_SYSTEM } from '../../graph/selection/cluster-supplied.ts';
+import type { Kind } from '../../objects/kind-names.ts';
 import { kindName, kindOfRef } from '../../objects/kinds.ts';
 import { METHOD_KINDS } from '../../objects/method-kinds.ts';
 import { CHECK_NAMESPACE, MOVER_NAME, MOVER_NAMESPACE, regionalCopyPrefix } from '../../objects/own-names.ts';
@@ -50,9 +51,7 @@ const HELPER_KINDS: ReadonlyMap<string, readonly string[]> = new Map([
 const COPYING_KINDS: readonly string[] = [
   SNAPSHOT,
   'VolumeGroupSnapshot.groupsnapshot.storage.k8s.io',
-  ...Object.values(METHOD_KINDS).flatMap(({ source }) =>
-    source.map(({ group, kind }) => kindName(group, kind)),
-  ),
+  ...Object.values(METHOD_KINDS).flatMap(({ source }) => source.map(kindOfRef)),
 ];
 
 const VELERO_KINDS: readonly string[] = [
@@ -80,10 +79,8 @@ const isRestoreRecord = (ref: ObjectRef): boolean =>
   refKey(ref).startsWith(`ConfigMap/${MOVER_NAMESPACE}/${RESTORE_RECORD_PREFIX}`);
 
 /** Every capture searches these for its own ServiceAccounts, like ClusterRoleBindings. objects.ts decides on copies. */
-export const isSystemBinding = (
-  { group, kind }: Pick<ObjectRef, 'group' | 'kind'>,
-  namespace: string | undefined,
-): boolean => namespace === KUBE_SYSTEM && kindName(group, kind) === 'RoleBinding.rbac.authorization.k8s.io';
+export const isSystemBinding = (type: Kind, namespace: string | undefined): boolean =>
+  namespace === KUBE_SYSTEM && kindOfRef(type) === 'RoleBinding.rbac.authorization.k8s.io';
 
 /** Cluster-scoped objects can be read; objects.ts decides which are copied. @param ref has no name for a list */
 export function readDenial(grant: Grant, ref: ObjectRef): Denial | undefined {

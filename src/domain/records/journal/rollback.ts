@@ -113,15 +113,14 @@ export function describeRollback(steps: Steps, source: string): string {
     .map(subjectOf);
   if (unreverted.length > 0)
     return `the rollback is incomplete: replicator ${unreverted.join(', ')} may be read-only in ${source}. Promote it there manually`;
-  return steps.some(({ kind, phase }) => kind === 'Reopen' && phase === 'Succeeded')
+  return hasSucceeded(steps, 'Reopen')
     ? `rolled back: ${source} is unfenced with the data that it had before the move, and no DNS record was switched`
     : `the rollback is incomplete: ${source} may still be fenced. Check the DRScenario's Fenced condition`;
 }
 
 const ROLLED_BACK: DRExecutionReason = 'RolledBack';
 
-export const isRollingBack = ({ steps = [] }: DRExecutionStatus): boolean =>
-  steps.some(({ kind }) => kind === 'Reopen');
+export const isRollingBack = ({ steps = [] }: DRExecutionStatus): boolean => has(steps, 'Reopen');
 
 /** Whether the move was aborted before a DNS record was switched. */
 export const wasAborted = ({ conditions = [] }: DRExecutionStatus): boolean =>

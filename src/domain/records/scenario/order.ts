@@ -70,9 +70,9 @@ export function orderScenarios(scenarios: readonly ScenarioObject[]): readonly O
   // A rejected scenario can name any namespace, and would hold back the applications of other teams.
   const find = dependencyFinder(scenarios.filter((one) => !isRejected(one)));
   const dependenciesOf: typeof find = (scenario) => (isRejected(scenario) ? [] : find(scenario));
+  const priorityOf = (scenario: ScenarioObject): number => specOf(scenario).priority ?? 0;
   const sorted = scenarios.toSorted(
-    (a, b) =>
-      (specOf(b).priority ?? 0) - (specOf(a).priority ?? 0) || (scenarioKeyOf(a) < scenarioKeyOf(b) ? -1 : 1),
+    (a, b) => priorityOf(b) - priorityOf(a) || (scenarioKeyOf(a) < scenarioKeyOf(b) ? -1 : 1),
   );
   const nodes = new Map(
     sorted.map((scenario) => [scenarioKeyOf(scenario), { scenario, dependencies: dependenciesOf(scenario) }]),
@@ -80,9 +80,7 @@ export function orderScenarios(scenarios: readonly ScenarioObject[]): readonly O
   const needs = new Map(
     [...nodes].map(([key, { dependencies }]) => [key, dependencies.map((one) => one.key)]),
   );
-  const priorities = new Map(
-    sorted.map((scenario) => [scenarioKeyOf(scenario), specOf(scenario).priority ?? 0]),
-  );
+  const priorities = new Map(sorted.map((scenario) => [scenarioKeyOf(scenario), priorityOf(scenario)]));
   const dependentsFirst = stronglyConnectedComponents([...nodes.keys()], needs).toReversed();
   return dependentsFirst
     .flatMap((cycle) => {

@@ -1,6 +1,6 @@
 /** The overview that the CLI and the console share: regions, and scenarios ordered by urgency. Pure. */
 
-import { definedFields } from '../../../api/fields.ts';
+import { at, definedFields } from '../../../api/fields.ts';
 import type { Transfer, VolumeStatus } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import type { Verdict } from '../../../api/v1alpha1/region-health.ts';
 import type { Millis } from '../../base/time.ts';
@@ -102,12 +102,7 @@ function assessCached(facts: ScenarioFacts): Ranked {
 }
 
 const isSame = (a: ScenarioFacts, b: ScenarioFacts): boolean =>
-  a.now === b.now &&
-  a.active === b.active &&
-  a.recovery === b.recovery &&
-  a.previous === b.previous &&
-  a.running === b.running &&
-  a.failed === b.failed;
+  Object.entries(a).every(([name, value]) => value === at(b, name));
 
 const rank = ({ urgency }: ScenarioLine): number => URGENCIES.indexOf(urgency);
 

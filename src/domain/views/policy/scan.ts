@@ -33,7 +33,7 @@ import { readinessSignalsOf } from '../../graph/readiness/signals.ts';
 import { omissionChecker } from '../../graph/selection/omitted-objects.ts';
 import { hasSelector } from '../../graph/selection/serving-objects.ts';
 import { kindOf } from '../../objects/kinds.ts';
-import { labelsAt, matches } from '../../objects/labels.ts';
+import { isSelectedBy, labelsAt } from '../../objects/labels.ts';
 import { CHECK_NAMESPACE } from '../../objects/own-names.ts';
 import { claimNamesOf, mountsPvcs, podTemplatesOf } from '../../objects/pod-template.ts';
 import { storageClassOf } from '../../objects/storage-class.ts';
@@ -241,7 +241,7 @@ function servedPorts(workload: KubeObject, services: readonly KubeObject[]) {
   const labels = fieldsAt(workload, 'spec', 'template', 'metadata', 'labels') ?? workload.metadata.labels;
   return services
     .filter((service) => service.metadata.namespace === workload.metadata.namespace && hasSelector(service))
-    .filter((service) => matches({ matchLabels: labelsAt(service, 'spec', 'selector') }, labelsAt(labels)))
+    .filter((service) => isSelectedBy(service, labelsAt(labels)))
     .flatMap((service) => arrayAt(service, 'spec', 'ports'))
     .map((port) => ({ containerPort: numberAt(port, 'targetPort') ?? numberAt(port, 'port') }));
 }

@@ -1,6 +1,7 @@
 /** The facts about each application of a region that an auditor asks for. Pure. */
 import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import { MAX_BREACHES, type RpoHistory } from '../../../api/v1alpha1/dr-scenario-region.ts';
+import { sumOf } from '../../base/quantity.ts';
 import {
   type Instant,
   instant,
@@ -120,12 +121,10 @@ export function rpoOver(
   start: Instant,
   end: Instant,
 ): { readonly observed: Millis; readonly missed: Millis } {
-  const missed = breaches.reduce((sum, { from, to, metMillis = 0 }) => {
+  const missed = sumOf(breaches, ({ from, to, metMillis = 0 }) => {
     const [began, ended] = [Date.parse(from), to === undefined ? end : Date.parse(to)];
-    return (
-      sum + Math.max(0, Math.min(Math.min(ended, end) - Math.max(began, start), ended - began - metMillis))
-    );
-  }, 0);
+    return Math.max(0, Math.min(Math.min(ended, end) - Math.max(began, start), ended - began - metMillis));
+  });
   return { observed: millis(Math.max(0, end - Math.max(start, Date.parse(since)))), missed: millis(missed) };
 }
 

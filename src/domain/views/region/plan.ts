@@ -30,6 +30,7 @@ import {
 } from '../../records/scenario/facts.ts';
 import { type Dependency, type Ordered, orderScenarios } from '../../records/scenario/order.ts';
 import { type LeftOutScenario, ownershipWarnings } from '../../records/scenario/ownership-states.ts';
+import type { NamespacedName } from '../../records/scenario/replicator-subjects.ts';
 import { isOutdated } from '../overview/coverage-age.ts';
 import { isDown } from '../overview/outage.ts';
 import {
@@ -59,9 +60,7 @@ import {
 } from './group.ts';
 import { memberPredictor, memberRequest, uncopiedPvcFinder } from './member-predictions.ts';
 
-export interface PolicyObject {
-  readonly namespace: string;
-  readonly name: string;
+export interface PolicyObject extends NamespacedName {
   readonly spec: DRPolicySpec;
   readonly status: DRPolicyStatus;
 }

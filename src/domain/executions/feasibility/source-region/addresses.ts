@@ -8,6 +8,7 @@ import { type KubeObject, objectKey } from '../../../../api/object.ts';
 import type { TransformSpec } from '../../../../api/v1alpha1/dr-scenario-transforms.ts';
 import { alike } from '../../../base/alike.ts';
 import { firstFew } from '../../../base/first-few.ts';
+import { isLoadBalancer } from '../../../data/platform/load-balancers.ts';
 import { forEachText } from '../../../data/transforms/mentions.ts';
 import { canonicalIpv6 } from '../../../graph/dns/desired.ts';
 import { isHelmRecord } from '../../../graph/gitops/tracking.ts';
@@ -67,9 +68,7 @@ export function assignedAddresses(object: KubeObject): readonly (readonly [strin
 
 /** Returns the annotations of a load balancer whose whole value is a list of IP addresses, which is how they request one. */
 export function addressAnnotations(object: KubeObject): readonly { key: string; value: string }[] {
-  const isBalancer =
-    kindOf(object) === 'Gateway.gateway.networking.k8s.io' ||
-    (kindOf(object) === 'Service' && textAt(object, 'spec', 'type') === 'LoadBalancer');
+  const isBalancer = kindOf(object) === 'Gateway.gateway.networking.k8s.io' || isLoadBalancer(object);
   const isIp = (text: string): boolean => /^[\da-f.:]+$/i.test(text) && ipsIn(text.toLowerCase()).length > 0;
   return Object.entries((isBalancer && object.metadata.annotations) || {}).flatMap(([key, list]) => {
     const values = list.trim().split(/\s*,\s*/);
