@@ -19,6 +19,7 @@ const OTHER_PLACES: Readonly<Record<string, readonly string[]>> = {
     'cli/install/releases',
     'controllers/dr-test-cleanup',
     'controllers/recovery-point/publish-points',
+    'recovery/fencing/agent-mailbox',
     'replication/points/list',
     'replication/volumes/mover/repository/removed-snapshots',
   ],
