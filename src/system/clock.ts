@@ -22,11 +22,9 @@ export const systemClock: Clock = {
       );
       const unsubscribe = onAbort(signal, () => {
         clearTimeout(timer);
-        reject(asError(signal.reason));
+        reject(
+          signal.reason instanceof Error ? signal.reason : new Error('aborted', { cause: signal.reason }),
+        );
       });
     }),
 };
-
-function asError(reason: unknown): Error {
-  return reason instanceof Error ? reason : new Error('aborted', { cause: reason });
-}

@@ -23,7 +23,6 @@ import {
   failed,
   type HookOptions,
   type HookOutcome,
-  type HookProgress,
   isRetryableOutcome,
   noProgress,
   runHooks,
@@ -77,10 +76,7 @@ export async function withCaptureHooks<T>(
     ...(await releaseAll()),
     ...expired.map(({ hook, problem }) => failed(hook, problem, false)),
   ];
-  const after = await runAfterCapture(
-    { hooks: withUnfreezeHooks(hooks), source, clock: deps.clock, progress: noProgress() },
-    signal,
-  );
+  const after = await runAfterCapture(withUnfreezeHooks(hooks), source, deps.clock, signal);
   const failures = [...failuresIn(before), ...failuresIn(after)];
   if (signal.aborted && failures.length > 0)
     deps.log.warn({ cluster: source.name, failures }, 'hooks failed during a cancelled capture');
@@ -117,44 +113,37 @@ export const hasCaptureHooks = (hooks: readonly HookSpec[]): boolean =>
 type WorkResult<T> =
   { readonly kind: 'value'; readonly value: T } | { readonly kind: 'thrown'; readonly error: unknown };
 
-interface AfterCaptureRun {
-  readonly hooks: readonly HookSpec[];
-  readonly source: Cluster;
-  readonly clock: Clock;
-  readonly progress: HookProgress;
-}
-
-async function runAfterCapture(after: AfterCaptureRun, signal: AbortSignal): Promise<readonly HookOutcome[]> {
+async function runAfterCapture(
+  hooks: readonly HookSpec[],
+  source: Cluster,
+  clock: Clock,
+  signal: AbortSignal,
+): Promise<readonly HookOutcome[]> {
+  const progress = noProgress();
+  /** Retries the hooks until no failure is retryable or time runs out. @throws the signal's reason */
+  const retry = async (retryFor: Millis, until: AbortSignal, maxCommandTimeout?: Millis) => {
+    const since = clock.tick();
+    for (let backoff: Millis = INITIAL_BACKOFF; ; backoff = millis(Math.min(backoff * 2, MAX_BACKOFF))) {
+      const outcomes = await runHooks('AfterCapture', hooks, source, until, { progress, maxCommandTimeout });
+      const isLate = between(since, clock.tick()) + backoff > retryFor;
+      if (isLate || !outcomes.some(isRetryableOutcome)) return outcomes;
+      await clock.sleep(backoff, until);
+    }
+  };
   try {
-    return await retryAfterCapture(RETRY_TIMEOUT, after, signal);
+    return await retry(RETRY_TIMEOUT, signal);
   } catch (error) {
     if (!signal.aborted) throw error;
   }
   try {
     // The capture's signal is already aborted, so this attempt needs its own.
     const freshSignal = new AbortController().signal;
-    return await withDeadline(after.clock, SHUTDOWN_GRACE_PERIOD, freshSignal, (bounded) =>
-      retryAfterCapture(SHUTDOWN_GRACE_PERIOD, after, bounded, SHUTDOWN_COMMAND_TIMEOUT),
+    return await withDeadline(clock, SHUTDOWN_GRACE_PERIOD, freshSignal, (bounded) =>
+      retry(SHUTDOWN_GRACE_PERIOD, bounded, SHUTDOWN_COMMAND_TIMEOUT),
     );
   } catch (error) {
     if (!(error instanceof DeadlineExceededError)) throw error;
     return [{ kind: 'failed', message: `AfterCapture hooks: ${error.message}`, again: true }];
-  }
-}
-
-/** Retries the AfterCapture hooks until no failure is retryable or time runs out. @throws the signal's reason */
-async function retryAfterCapture(
-  retryFor: Millis,
-  { hooks, source, clock, progress }: AfterCaptureRun,
-  signal: AbortSignal,
-  maxCommandTimeout?: Millis,
-): Promise<readonly HookOutcome[]> {
-  const since = clock.tick();
-  for (let backoff: Millis = INITIAL_BACKOFF; ; backoff = millis(Math.min(backoff * 2, MAX_BACKOFF))) {
-    const outcomes = await runHooks('AfterCapture', hooks, source, signal, { progress, maxCommandTimeout });
-    const isLate = between(since, clock.tick()) + backoff > retryFor;
-    if (isLate || !outcomes.some(isRetryableOutcome)) return outcomes;
-    await clock.sleep(backoff, signal);
   }
 }
 

@@ -1,8 +1,9 @@
 /** Finds the Pods that a hook runs in, and explains why if there are none. */
 
 import { arrayAt, at, textAt } from '../../api/fields.ts';
-import type { KubeObject } from '../../api/object.ts';
+import { isPresent, type KubeObject } from '../../api/object.ts';
 import type { HookSpec } from '../../api/v1alpha1/dr-scenario-volumes.ts';
+import { counted } from '../../domain/base/first-few.ts';
 import { controllerNamed, VMI } from '../../domain/objects/kubevirt/kinds.ts';
 import { selectorText } from '../../domain/objects/labels.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
@@ -10,8 +11,6 @@ import { PODS } from '../../system/kube/resource-types.ts';
 
 /** The maximum number of Pods that a message names. */
 export const MAX_LISTED_HOOK_PODS = 3;
-
-export const podsText = (number: number): string => (number === 1 ? '1 Pod' : `${number} Pods`);
 
 /** The container that a command runs in. */
 export interface HookExecTarget {
@@ -57,10 +56,10 @@ export async function podsFor(
       again,
       isIdle: true,
     };
-  const running = items.filter((pod) => isRunning(pod) && (when === 'AfterCapture' || !isTerminating(pod)));
+  const running = items.filter((pod) => isRunning(pod) && (when === 'AfterCapture' || isPresent(pod)));
   if (running.length === 0)
     return {
-      problem: `none of the ${podsText(items.length)} with the labels ${labelSelector} in ${where} is running (${phasesOf(items)})`,
+      problem: `none of the ${counted(items.length, 'Pod')} with the labels ${labelSelector} in ${where} is running (${phasesOf(items)})`,
       again: true,
       isIdle: true,
     };
@@ -74,11 +73,10 @@ export async function podsFor(
 }
 
 const isRunning = (pod: KubeObject): boolean => textAt(pod, 'status', 'phase') === 'Running';
-const isTerminating = ({ metadata }: KubeObject): boolean => metadata.deletionTimestamp !== undefined;
 
 function phasesOf(pods: readonly KubeObject[]): string {
   const phase = (pod: KubeObject): string =>
-    isTerminating(pod) ? 'Terminating' : (textAt(pod, 'status', 'phase') ?? 'Unknown');
+    isPresent(pod) ? (textAt(pod, 'status', 'phase') ?? 'Unknown') : 'Terminating';
   return pods
     .slice(0, MAX_LISTED_HOOK_PODS)
     .map((pod) => `${pod.metadata.name} is ${phase(pod)}`)
@@ -100,5 +98,5 @@ export function execTargetIn(pod: KubeObject, requested: string | undefined): Ho
   const { namespace = '', name, uid = name } = pod.metadata;
   if (container === undefined) return undefined;
   const instance = controllerNamed(pod, VMI);
-  return { namespace, name, uid, container, isTerminating: isTerminating(pod), instance };
+  return { namespace, name, uid, container, isTerminating: !isPresent(pod), instance };
 }

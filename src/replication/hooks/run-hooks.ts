@@ -3,7 +3,7 @@
  * outcome of each hook. The effects of a hook that fails partway are not undone.
  */
 import type { HookSpec } from '../../api/v1alpha1/dr-scenario-volumes.ts';
-import { firstLines } from '../../domain/base/first-few.ts';
+import { counted, firstLines } from '../../domain/base/first-few.ts';
 import { type Millis, millis, parseDuration, seconds } from '../../domain/base/time.ts';
 import { unfreezeTimeoutOf } from '../../domain/graph/kubevirt/freeze.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
@@ -12,7 +12,7 @@ import { VMI_ACTIONS } from '../../system/kube/resource-types.ts';
 import { isRejection } from '../../system/request-outcome.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';
 import { describeExecError, problemOf } from './exec-problems.ts';
-import { type HookExecTarget, MAX_LISTED_HOOK_PODS, podsFor, podsText } from './pods.ts';
+import { type HookExecTarget, MAX_LISTED_HOOK_PODS, podsFor } from './pods.ts';
 
 export type When = HookSpec['when'];
 
@@ -121,7 +121,7 @@ function summarise(hook: HookSpec, results: readonly PodResult[]): HookOutcome {
     ({ problem, again, isTerminating }) => problem !== undefined && (again || !isTerminating || !hasLivePod),
   );
   if (problems.length === 0)
-    return { kind: 'succeeded', message: `hook ${hook.name}: done in ${podsText(results.length)}` };
+    return { kind: 'succeeded', message: `hook ${hook.name}: done in ${counted(results.length, 'Pod')}` };
   const messages = problems.flatMap(({ problem }) => problem ?? []);
   // An AfterCapture hook is retried if that may help in any Pod, whatever happened in the others.
   const again = hook.when === 'AfterCapture' ? problems.some(isRetryable) : problems.every(isRetryable);
@@ -166,13 +166,7 @@ async function runIn(
   }
 }
 
-export interface GuestResult {
-  /** Undefined if the request succeeded. */
-  readonly problem: string | undefined;
-  readonly again: boolean;
-}
-
-const DONE: GuestResult = { problem: undefined, again: false };
+const DONE: Omit<PodResult, 'isTerminating'> = { problem: undefined, again: false };
 
 /**
  * Freezes and unfreezes the file systems of a KubeVirt guest, through the launcher Pod's VirtualMachineInstance.
@@ -184,7 +178,7 @@ async function freezeOrUnfreeze(
   timeout: Millis,
   cluster: Cluster,
   signal: AbortSignal,
-): Promise<GuestResult> {
+): Promise<Omit<PodResult, 'isTerminating'>> {
   const isFreeze = hook.when === 'BeforeCapture';
   if (name === undefined) {
     const problem = `Pod ${pod} does not run a virtual machine: change podSelector to match only launcher Pods`;

@@ -111,7 +111,7 @@ function withBody({ apiVersion, kind, metadata }: KubeObject, body: object): Kub
   return { ...body, apiVersion, kind, metadata };
 }
 
-function withoutAnnotations(object: KubeObject, names: readonly string[]): KubeObject {
+export function withoutAnnotations(object: KubeObject, names: readonly string[]): KubeObject {
   const { annotations: all, ...metadata } = object.metadata;
   const annotations = withoutKeys(all, names);
   return { ...object, metadata: annotations === undefined ? metadata : { ...metadata, annotations } };

@@ -9,6 +9,7 @@ import { type Instant, toRfc3339 } from '../../domain/base/time.ts';
 import { orError } from '../../system/runtime/deadline.ts';
 import { emptyIfOversized } from '../../system/store/limits.ts';
 import { type Store, StoreError } from '../../system/store/store.ts';
+import type { PointSummary } from '../kept-points.ts';
 import { isSameName, type ScenarioIdentity } from '../scenario.ts';
 import { confirmationKey, manifestKey, ownershipMarkerKey } from './layout.ts';
 import { jsonFile, parseJson, readRecord, writeRecord } from './record-file.ts';
@@ -110,10 +111,7 @@ export async function mayRemove(
 
 // Records in the store that a point still matched the source, for a recovery without the scenario's status.
 
-interface Point {
-  readonly name: string;
-  readonly digest: string;
-}
+type Point = Pick<PointSummary, 'name' | 'digest'>;
 
 /** @throws StoreError */
 export const recordConfirmation = (store: Store, { name, digest }: Point, at: Instant, signal: AbortSignal) =>

@@ -20,6 +20,7 @@ import type { Memory } from '../../system/memory/size-limits.ts';
 import { DecryptionError, decryptChunks } from '../../system/store/age.ts';
 import { type Store, StoreError } from '../../system/store/store.ts';
 import { type OpenPoint, PointDamagedError, type PublishedPoint } from '../engine.ts';
+import type { Pruned } from '../kept-points.ts';
 import { objectDigest } from '../objects/digest.ts';
 import type { ScenarioIdentity } from '../scenario.ts';
 import { eachObject } from './archive.ts';
@@ -239,13 +240,6 @@ export function findArchiveProblem(
   return undefined;
 }
 
-export interface Collected {
-  /** The names of the removed points. */
-  readonly removed: readonly string[];
-  /** The store's errors for points that could not be removed. */
-  readonly problems: readonly string[];
-}
-
 /**
  * Removes the leftovers of this owner's interrupted captures and prunes: old points that have an ownership marker but
  * no manifest.
@@ -258,7 +252,7 @@ export async function collectHalfWritten(
   isNeeded: (name: string) => boolean,
   now: Instant,
   signal: AbortSignal,
-): Promise<Collected> {
+): Promise<Required<Pick<Pruned, 'removed' | 'problems'>>> {
   const stem = nameStem(owner);
   const withMarker = (await store.list(`${OWNERSHIP_MARKERS}${stem}`, signal)).map(nameOfKey);
   const published = new Set((await manifestKeys(store, owner, signal)).map(nameOfKey));

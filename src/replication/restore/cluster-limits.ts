@@ -6,6 +6,7 @@ import { between, type Clock } from '../../domain/base/time.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { sharedClient } from '../../system/kube/confined-cluster.ts';
 import { orAborted } from '../../system/runtime/deadline.ts';
+import { deferred } from '../../system/runtime/disposal.ts';
 
 // Adapts the number of concurrent requests to a cluster's responses.
 //
@@ -76,17 +77,15 @@ export function nextConcurrency(concurrency: Concurrency, { latency, refused, wa
 }
 
 /** Wraps a cluster in its limit. The same cluster always gets the same wrapper while it is in use. */
-export interface ClusterLimits {
-  limited(cluster: Cluster): Cluster;
-}
+export type ClusterLimits = ReturnType<typeof clusterLimits>;
 
-export function clusterLimits(clock: Pick<Clock, 'tick'>): ClusterLimits {
+export function clusterLimits(clock: Pick<Clock, 'tick'>) {
   const wrappers = new WeakMap<Cluster, Cluster>();
   const limits = new WeakMap<Cluster, Limit>();
   const limitOf = (shared: Cluster): Limit =>
     limits.getOrInsertComputed(shared, () => new Limit(shared, clock));
   return {
-    limited: (cluster) => {
+    limited: (cluster: Cluster): Cluster => {
       const limited = wrappers.getOrInsertComputed(cluster, () =>
         limitedCluster(cluster, limitOf(sharedClient(cluster))),
       );
@@ -132,12 +131,8 @@ class Limit {
   /** @throws whatever `call` throws, or the signal's reason if it aborts while waiting for a slot */
   async take<T>(signal: AbortSignal, call: () => Promise<T>): Promise<T> {
     await this.#acquire(signal);
-    try {
-      return await call();
-    } finally {
-      this.#busy -= 1;
-      this.#admit();
-    }
+    using _ = deferred(() => this.#release());
+    return await call();
   }
 
   measure<T>(signal: AbortSignal, call: () => Promise<T>): Promise<T> {
@@ -166,12 +161,14 @@ class Limit {
       await orAborted(granted, signal);
     } catch (error) {
       // The slot may have been granted just as the signal aborted. If so, pass it on.
-      if (!this.#waiting.delete(grant)) {
-        this.#busy -= 1;
-        this.#admit();
-      }
+      if (!this.#waiting.delete(grant)) this.#release();
       throw error;
     }
+  }
+
+  #release(): void {
+    this.#busy -= 1;
+    this.#admit();
   }
 
   #admit(): void {

@@ -18,7 +18,7 @@ import { parsePvcName, pvcPrefixes } from '../../domain/graph/infer/storage.ts';
 import { isCustom, kindOf } from '../../domain/objects/kinds.ts';
 import { storageClassOf } from '../../domain/objects/storage-class.ts';
 import type { Cluster, ResourceType } from '../../system/kube/cluster.ts';
-import { grantOf, sharedClient } from '../../system/kube/confined-cluster.ts';
+import { grantOf, refTo, sharedClient } from '../../system/kube/confined-cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { findOne, unlessForbidden } from '../../system/kube/requests.ts';
 import { PODS, STATEFUL_SETS } from '../../system/kube/resource-types.ts';
@@ -165,15 +165,11 @@ async function namedBy({ cluster, point, captured, existing }: Collision, signal
     Object.entries(inSource ?? {}).flatMap(([name, value]) => (inTarget?.[name] === value ? [value] : [])),
   );
   const { objects, leftOut } = point.manifest;
-  const refs = [...objects, ...leftOut].flatMap(({ key }) => {
-    const ref = parseRefKey(key);
-    const isNamed =
-      ref !== undefined &&
-      isCustom(ref.group) &&
-      ref.namespace === existing.metadata.namespace &&
-      values.has(ref.name);
-    return isNamed ? [ref] : [];
-  });
+  const refs = [...objects, ...leftOut]
+    .flatMap(({ key }) => parseRefKey(key) ?? [])
+    .filter(
+      (ref) => isCustom(ref.group) && ref.namespace === existing.metadata.namespace && values.has(ref.name),
+    );
   const found = await Promise.all(
     refs.map(async (ref) => {
       const resource = await findOne(cluster, ref, ref, signal);
@@ -223,7 +219,7 @@ export async function ownerChainOf(
   let last: KubeObject | undefined = object;
   while (last !== undefined && chain.length < MAX_OWNER_DEPTH) {
     const owner = mainOwnerOf(last);
-    last = owner && (await ownerIn(cluster, owner, object.metadata.namespace, signal));
+    last = owner && (await ownerIn(cluster, owner, object, signal));
     if (last !== undefined) chain.push(last);
   }
   return chain;
@@ -232,13 +228,11 @@ export async function ownerChainOf(
 async function ownerIn(
   cluster: Cluster,
   { apiVersion, kind, name, uid }: OwnerReference,
-  namespace: string | undefined,
+  owned: KubeObject,
   signal: AbortSignal,
 ): Promise<KubeObject | undefined> {
   const type = await cluster.typeFor({ group: groupOf(apiVersion), kind }, signal);
-  if (type === undefined) return undefined;
-  const id = type.namespaced && namespace !== undefined ? { namespace, name } : { name };
-  const found = await cluster.get(type, id, signal);
+  const found = type && (await cluster.get(type, refTo(type, { ...owned.metadata, name }), signal));
   return found?.metadata.uid === uid ? found : undefined;
 }
 

@@ -7,7 +7,7 @@ import { at } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { DEFAULT_ANNOTATIONS } from '../../domain/objects/external-effects.ts';
 import type { Cluster, ResourceType } from '../../system/kube/cluster.ts';
-import { withoutKeys } from '../objects/editing.ts';
+import { withoutAnnotations } from '../objects/normalize-platforms.ts';
 
 /** Whether it is marked as the default of its kind; PriorityClasses have a field for it. */
 export const isDefault = (object: KubeObject): boolean =>
@@ -34,10 +34,8 @@ export async function avoidSecondDefault(
   const otherDefault = defaults.find(({ metadata }) => metadata.name !== name);
   if (otherDefault === undefined) return { captured };
   const { globalDefault: _, ...plain } = captured;
-  const { annotations, ...metadata } = captured.metadata;
-  const kept = withoutKeys(annotations, DEFAULT_ANNOTATIONS);
   return {
-    captured: { ...plain, metadata: kept === undefined ? metadata : { ...metadata, annotations: kept } },
+    captured: withoutAnnotations(plain, DEFAULT_ANNOTATIONS),
     note: `is not restored as the default: ${cluster.name} already has the default ${otherDefault.metadata.name}`,
   };
 }

@@ -5,7 +5,7 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { gunzipSync, gzipSync } from 'node:zlib';
-import { type Fields, fieldsAt, isFields, textAt } from '../../api/fields.ts';
+import { type Fields, fieldsAt, isFields, parseJson, textAt } from '../../api/fields.ts';
 import { parseYaml } from '../../api/kubernetes-yaml.ts';
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import { isOurs } from '../../api/ownership.ts';
@@ -104,9 +104,7 @@ function readRelease<T>(record: KubeObject, read: (release: Fields) => T): T | u
   const stored = textAt(record, 'data', 'release') ?? '';
   try {
     const packed = Buffer.from(record.kind === 'Secret' ? atob(stored) : stored, 'base64');
-    const release: unknown = JSON.parse(
-      gunzipSync(packed, { maxOutputLength: MAX_RELEASE_BYTES }).toString(),
-    );
+    const release = parseJson(gunzipSync(packed, { maxOutputLength: MAX_RELEASE_BYTES }).toString());
     return isFields(release) ? read(release) : undefined;
   } catch {
     // The decoders' messages would quote the release, which can contain Secrets.

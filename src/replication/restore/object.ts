@@ -39,14 +39,8 @@ import { complement, create, resume, takeOver, update } from './write.ts';
 const MAX_ATTEMPTS = 3;
 
 /** @throws KubeError */
-export async function restoreObject(
-  replay: RestoreContext,
-  key: string,
-  captured: KubeObject,
-  signal: AbortSignal,
-): Promise<ApplyOutcome> {
-  return retryingOn('AlreadyExists', MAX_ATTEMPTS, () => restoreOnce(replay, key, captured, signal));
-}
+export const restoreObject: typeof restoreOnce = (...args) =>
+  retryingOn('AlreadyExists', MAX_ATTEMPTS, () => restoreOnce(...args));
 
 /** @throws KubeError */
 async function restoreOnce(

@@ -3,6 +3,7 @@
  * and skips namespaces that do not exist yet.
  */
 import { type KubeObject, objectKey } from '../../api/object.ts';
+import { alike } from '../../domain/base/alike.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { MAX_PARALLEL_REQUESTS } from '../../system/kube/requests.ts';
 import { orError } from '../../system/runtime/deadline.ts';
@@ -37,21 +38,19 @@ export async function preflight(
   const inspection: Inspection = { target, point, scenario, namespaces: new Map() };
   const objects = point.manifest.objects.flatMap(({ key }) => point.object(key) ?? []);
   // One list request covers the objects of one kind and namespace.
-  const groups = Map.groupBy(objects, ({ apiVersion, kind, metadata }) =>
-    [apiVersion, kind, metadata.namespace ?? ''].join(' '),
-  );
-  const found = await inParallel(
-    [...groups.values()],
-    MAX_PARALLEL_REQUESTS,
-    async (group): Promise<readonly RestoreBlocker[]> => {
-      const result = await orError(inspect(group, inspection, signal), KubeError, signal);
-      if (!(result instanceof KubeError)) return result;
-      const [key = ''] = group.map(objectKey);
-      if (describeDeniedPermission(key, point, result) !== undefined) return [];
-      const blocker = blockerFromError(key, result);
-      return [blocker.kind === 'blocked' ? { ...blocker, isUnreadable: true } : blocker];
-    },
-  );
+  const groups = alike(objects, ({ apiVersion, kind, metadata }) => [
+    apiVersion,
+    kind,
+    metadata.namespace ?? '',
+  ]);
+  const found = await inParallel(groups, MAX_PARALLEL_REQUESTS, async (group) => {
+    const result = await orError(inspect(group, inspection, signal), KubeError, signal);
+    if (!(result instanceof KubeError)) return result;
+    const key = objectKey(group[0]);
+    if (describeDeniedPermission(key, point, result) !== undefined) return [];
+    const blocker = blockerFromError(key, result);
+    return [blocker.kind === 'blocked' ? { ...blocker, isUnreadable: true } : blocker];
+  });
   const position = new Map(point.manifest.objects.map(({ key }, index) => [key, index]));
   const rank = ({ key }: RestoreBlocker): number => position.get(key) ?? 0;
   return found.flat().toSorted((a, b) => rank(a) - rank(b));
@@ -59,12 +58,11 @@ export async function preflight(
 
 /** @throws KubeError */
 async function inspect(
-  group: readonly KubeObject[],
+  group: readonly [KubeObject, ...KubeObject[]],
   { target, point, scenario, namespaces }: Inspection,
   signal: AbortSignal,
 ): Promise<readonly RestoreBlocker[]> {
   const [first] = group;
-  if (first === undefined) return [];
   const [firstKey, { namespace }] = [objectKey(first), first.metadata];
   // If the CRD is part of the point and not installed yet, no conflicting object can exist.
   const served = await target.serves(firstKey, first, signal);

@@ -16,6 +16,7 @@ import { scenarioOf } from '../../api/ownership.ts';
 import { memoize } from '../../domain/base/memoize.ts';
 import { isCustom, kindOf } from '../../domain/objects/kinds.ts';
 import type { Cluster, ResourceType } from '../../system/kube/cluster.ts';
+import { refTo } from '../../system/kube/confined-cluster.ts';
 import { CRDS, NAMESPACES } from '../../system/kube/resource-types.ts';
 import { readsOnce } from '../../system/kube/shared-read.ts';
 import type { OpenPoint } from '../engine.ts';
@@ -49,9 +50,8 @@ class Owners {
   /** Returns an object's owners with their uids in the target. @throws KubeError */
   async of(object: KubeObject, signal: AbortSignal): Promise<readonly ResolvedOwner[]> {
     const owners = object.metadata.ownerReferences ?? [];
-    const { namespace } = object.metadata;
     return Promise.all(
-      owners.map(async (owner) => ({ owner, uid: await this.#uidOf(owner, namespace, signal) })),
+      owners.map(async (owner) => ({ owner, uid: await this.#uidOf(owner, object, signal) })),
     );
   }
 
@@ -71,16 +71,11 @@ class Owners {
     return ownerKeys(owned, owner).some((candidate) => this.ownedBefore(candidate).includes(key));
   }
 
-  async #uidOf(
-    owner: OwnerReference,
-    namespace: string | undefined,
-    signal: AbortSignal,
-  ): Promise<string | undefined> {
+  async #uidOf(owner: OwnerReference, owned: KubeObject, signal: AbortSignal): Promise<string | undefined> {
     const type = await this.#cluster.typeFor({ group: groupOf(owner.apiVersion), kind: owner.kind }, signal);
     if (type === undefined) return undefined;
-    const key =
-      type.namespaced && namespace !== undefined ? { namespace, name: owner.name } : { name: owner.name };
-    const id = refKey({ group: type.group, kind: type.kind, ...key });
+    const key = refTo(type, { ...owned.metadata, name: owner.name });
+    const id = refKey(key);
     const cached = this.#uids.get(id);
     const uid = cached === undefined ? undefined : await cached;
     // An owner that was missing earlier may exist by now.

@@ -4,6 +4,7 @@
  */
 
 import { type KubeObject, objectKey } from '../../api/object.ts';
+import { alike } from '../../domain/base/alike.ts';
 import { memoize } from '../../domain/base/memoize.ts';
 import { workloadsOwnedBy } from '../../domain/data/operators/operator-managed.ts';
 import { kindOf } from '../../domain/objects/kinds.ts';
@@ -62,12 +63,10 @@ export async function transferFields(
       if (error !== undefined) problems.push(error.message);
     });
   const objects = point.manifest.objects.flatMap(({ key }) => point.object(key) ?? []);
-  const parts = Map.groupBy(objects, ({ apiVersion, kind, metadata: { namespace } }) =>
-    JSON.stringify([apiVersion, kind, namespace]),
-  );
-  await forEach([...parts.values()], async (part) => {
-    const served = part[0] && (await target.serves(objectKey(part[0]), part[0], signal));
-    if (served?.kind !== 'served') return;
+  const parts = alike(objects, ({ apiVersion, kind, metadata }) => [apiVersion, kind, metadata.namespace]);
+  await forEach(parts, async (part) => {
+    const served = await target.serves(objectKey(part[0]), part[0], signal);
+    if (served.kind !== 'served') return;
     const { type } = served;
     const restored = await restoredOf(part, type, target, signal);
     await forEach(restored, (pair) => handOverOne(pair, type, target, signal));

@@ -8,12 +8,12 @@ import type { KubeObject, ObjectRef } from '../../api/object.ts';
 import { memoize } from '../../domain/base/memoize.ts';
 import { between, type Clock, type Millis, type Tick, tick } from '../../domain/base/time.ts';
 import { claimNamesOf } from '../../domain/objects/pod-template.ts';
-import type { Cluster, Informer, ResourceType } from '../../system/kube/cluster.ts';
+import type { Cluster, Informer, ObjectList, ResourceType } from '../../system/kube/cluster.ts';
 import { type Key, keyText } from '../../system/kube/controller/reconciler.ts';
 import { compareVersions, isAtMost } from '../../system/kube/resource-version.ts';
 import { type Size, SizeTally, sizeOf } from '../../system/memory/object-size.ts';
 import { exceeds } from '../../system/memory/size-limits.ts';
-import { compactSourceObject, type SourceList } from './reader.ts';
+import { compactSourceObject } from './reader.ts';
 
 // Determines how current a mirror is.
 //
@@ -90,6 +90,7 @@ export interface MirroredKind {
   readonly mayHaveSkipped: (namespace: string) => boolean;
   readonly informer: Informer;
   readonly watchTimeout: Millis | undefined;
+  /** Only for Pods. */
   readonly pvcUse: PvcUse | undefined;
   /** The last mark before the watch started. */
   readonly startedAfter: Mark;
@@ -102,12 +103,9 @@ export interface MirroredKind {
   stop(): void;
 }
 
-export interface WatchOptions {
+export interface WatchOptions extends Pick<MirroredKind, 'watchTimeout' | 'pvcUse'> {
   /** For the objects of one namespace, which can grow at any time between two captures. */
   readonly limit: Size;
-  readonly watchTimeout: Millis | undefined;
-  /** Only for Pods. */
-  readonly pvcUse: PvcUse | undefined;
 }
 
 export function startKind(
@@ -211,9 +209,9 @@ const byNamespace = memoize((all: readonly KubeObject[]) =>
 export function check(
   kind: MirroredKind,
   namespace: string | undefined,
-  listed: SourceList,
+  listed: ObjectList,
   before: Tick,
-): SourceList {
+): ObjectList {
   const cached = contentOf(kind, namespace);
   const items = listed.items.map((object) => {
     const known = kind.informer.get(object.metadata);

@@ -5,12 +5,13 @@
 import type { KubeObject } from '../../api/object.ts';
 import type { Clock, Millis, Tick } from '../../domain/base/time.ts';
 import { kindName } from '../../domain/objects/kinds.ts';
+import type { ObjectList } from '../../system/kube/cluster.ts';
 import { MAX_PARALLEL_REQUESTS } from '../../system/kube/requests.ts';
 import type { SizeBudget } from '../../system/memory/size-limits.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';
 import type { Mirror } from './mirror.ts';
 import { areSame, check, contentOf, isFresh, type ReadScope } from './mirror-kind.ts';
-import { getFrom, type Kinds, listFrom, type SourceList, type SourceReader } from './reader.ts';
+import { getFrom, type Kinds, listFrom, type SourceReader } from './reader.ts';
 
 /** One read and its result. */
 export interface Read extends ReadScope {
@@ -43,14 +44,14 @@ export async function mirrorReader(
 ): Promise<MirrorReader> {
   const served = await mirror.servedKinds(freshness, signal);
   let { asOf } = served;
-  const requests = new Map<string, Promise<SourceList>>();
+  const requests = new Map<string, Promise<ObjectList>>();
   const reads = new Map<string, Read>();
   const notLaterThan = (moment: Tick): void => {
     if (moment < asOf) asOf = moment;
   };
 
   /** Reads each part only once, so that one capture sees a consistent result. */
-  const once = (part: ReadScope, read: () => Promise<SourceList>): Promise<SourceList> =>
+  const once = (part: ReadScope, read: () => Promise<ObjectList>): Promise<ObjectList> =>
     requests.getOrInsertComputed(partKey(part), async () => {
       const result = await read();
       for (const object of result.items) budget?.add(object);

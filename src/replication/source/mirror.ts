@@ -78,31 +78,7 @@ interface ServedKinds {
   readonly asOf: Tick;
 }
 
-export interface Mirror {
-  readonly cluster: Cluster;
-  /** Returns the kinds that the source served at most `maxAge` ago. @throws KubeError */
-  servedKinds(maxAge: Millis, signal: AbortSignal): Promise<ServedKinds>;
-  /** Returns the mirrored kind if it covers this part, or knows that its namespace had no such object at `notBefore` or later. */
-  kind(part: ReadScope, notBefore?: Tick): MirroredKind | undefined;
-  /** See {@link currentAsOf}. */
-  currentAsOf(kind: MirroredKind, namespace: string | undefined): Tick | undefined;
-  /** Returns the latest period in which no Pod used the PVC, if the watch of Pods shows one. */
-  unusedPeriod(pvc: Key): UnusedPeriod | undefined;
-  /** Registers the parts that a scenario reads. The lease expires after `hold` unless it is renewed. */
-  lease(scenario: string, parts: ReadonlyMap<string, ReadScope>, hold: Millis): void;
-  /** Announces the parts that a scenario's first capture will read. They are leased once the kinds are known. */
-  expect(scenario: string, partsOf: (kinds: Kinds) => Lease['parts'], hold: Millis): void;
-  isWarmingUp(): boolean;
-  /** Ends a scenario's lease and frees its cached objects. The watches that others need restart in the next round. */
-  evict(scenario: string): void;
-  /** Returns the kinds that cannot be watched, which every capture must list. */
-  unwatched(): readonly string[];
-  /** Runs one maintenance round: takes a mark, then starts and stops watches. @throws the signal's reason */
-  maintain(signal: AbortSignal): Promise<void>;
-  /** Whether any scenario reads from it. */
-  isWanted(): boolean;
-  stop(): void;
-}
+export type Mirror = ReturnType<typeof createMirror>;
 
 interface State extends MirrorDeps {
   readonly cluster: Cluster;
@@ -127,7 +103,7 @@ interface Refused {
   readonly isServed: boolean;
 }
 
-export function createMirror(cluster: Cluster, deps: MirrorDeps): Mirror {
+export function createMirror(cluster: Cluster, deps: MirrorDeps) {
   const state: State = {
     ...deps,
     cluster,
@@ -141,25 +117,38 @@ export function createMirror(cluster: Cluster, deps: MirrorDeps): Mirror {
   };
   return {
     cluster,
-    servedKinds: (maxAge, signal) => servedKinds(state, maxAge, signal),
-    kind: (part, notBefore) => kindFor(state, part, notBefore),
-    currentAsOf: (kind, namespace) => currentAsOf(kind, state.marks, namespace),
-    unusedPeriod: (pvc) => unusedPeriod(state, pvc),
-    lease: (scenario, parts, hold) => {
+    /** Returns the kinds that the source served at most `maxAge` ago. @throws KubeError */
+    servedKinds: (maxAge: Millis, signal: AbortSignal): Promise<ServedKinds> =>
+      servedKinds(state, maxAge, signal),
+    /** Returns the mirrored kind if it covers this part, or knows that its namespace had no such object at `notBefore` or later. */
+    kind: (part: ReadScope, notBefore?: Tick): MirroredKind | undefined => kindFor(state, part, notBefore),
+    /** See {@link currentAsOf}. */
+    currentAsOf: (kind: MirroredKind, namespace: string | undefined): Tick | undefined =>
+      currentAsOf(kind, state.marks, namespace),
+    /** Returns the latest period in which no Pod used the PVC, if the watch of Pods shows one. */
+    unusedPeriod: (pvc: Key): UnusedPeriod | undefined => unusedPeriod(state, pvc),
+    /** Registers the parts that a scenario reads. The lease expires after `hold` unless it is renewed. */
+    lease: (scenario: string, parts: ReadonlyMap<string, ReadScope>, hold: Millis): void => {
       const until = tick(deps.clock.tick() + hold);
       state.leases.set(scenario, { until, parts });
     },
-    expect: (scenario, partsOf, hold) => {
+    /** Announces the parts that a scenario's first capture will read. They are leased once the kinds are known. */
+    expect: (scenario: string, partsOf: (kinds: Kinds) => Lease['parts'], hold: Millis): void => {
       const until = tick(deps.clock.tick() + hold);
       if (!state.leases.has(scenario))
         state.expected.set(scenario, (kinds) => ({ until, parts: partsOf(kinds) }));
     },
-    isWarmingUp: () => state.warmUntil !== undefined && deps.clock.tick() < state.warmUntil,
-    evict: (scenario) => evict(state, scenario),
-    unwatched: () => [...state.refused].flatMap(([id, { isServed }]) => (isServed ? [id] : [])).toSorted(),
-    maintain: (signal) => maintain(state, signal),
-    isWanted: () => state.leases.size > 0,
-    stop: () => stopAll(state),
+    isWarmingUp: (): boolean => state.warmUntil !== undefined && deps.clock.tick() < state.warmUntil,
+    /** Ends a scenario's lease and frees its cached objects. The watches that others need restart in the next round. */
+    evict: (scenario: string): void => evict(state, scenario),
+    /** Returns the kinds that cannot be watched, which every capture must list. */
+    unwatched: (): readonly string[] =>
+      [...state.refused].flatMap(([id, { isServed }]) => (isServed ? [id] : [])).toSorted(),
+    /** Runs one maintenance round: takes a mark, then starts and stops watches. @throws the signal's reason */
+    maintain: (signal: AbortSignal): Promise<void> => maintain(state, signal),
+    /** Whether any scenario reads from it. */
+    isWanted: (): boolean => state.leases.size > 0,
+    stop: (): void => stopKinds(state, () => true),
   };
 }
 
@@ -222,17 +211,12 @@ function leaseExpected(state: State): void {
   expected.clear();
 }
 
-function evict({ leases, expected, kinds, next }: State, scenario: string): void {
+function evict(state: State, scenario: string): void {
+  const { leases, expected } = state;
   expected.delete(scenario);
   if (!leases.delete(scenario)) return;
   const wanted = wantedOf(leases);
-  for (const running of [kinds, next]) {
-    for (const [id, kind] of running) {
-      if (coversAll(wanted.get(id)?.coverage ?? emptyCoverage(), kind.coverage)) continue;
-      kind.stop();
-      running.delete(id);
-    }
-  }
+  stopKinds(state, (id, kind) => !coversAll(wanted.get(id)?.coverage ?? emptyCoverage(), kind.coverage));
 }
 
 /** Evicts the scenarios that read an oversized kind. Their next capture reads the API, and reports the size. */
@@ -269,7 +253,7 @@ async function takeMark(state: State, signal: AbortSignal): Promise<void> {
       fields,
       "the source's resource version decreased (was its etcd restored?): rebuilding the cache",
     );
-    stopAll(state);
+    stopKinds(state, () => true);
   }
   state.marks = marks ?? [mark];
   for (const [kind, position] of positions) checkHistory(kind, position, mark);
@@ -306,15 +290,11 @@ function startAndStop(state: State): void {
   const { kinds, next, refused, marks, cluster, clock } = state;
   const wanted = wantedOf(state.leases);
   for (const id of refused.keys()) if (!wanted.has(id) || hasRecovered(state, id)) refused.delete(id);
-  for (const running of [kinds, next]) {
-    for (const [id, kind] of running) {
-      const isRefused = isPersistentlyDenied(state, id, kind);
-      if (isRefused) refuse(state, id, kind);
-      if (!isRefused && wanted.has(id)) continue;
-      kind.stop();
-      running.delete(id);
-    }
-  }
+  stopKinds(state, (id, kind) => {
+    const isRefused = isPersistentlyDenied(state, id, kind);
+    if (isRefused) refuse(state, id, kind);
+    return isRefused || !wanted.has(id);
+  });
   const mark = marks.at(-1);
   if (mark === undefined) return;
   for (const [id, { type, coverage }] of wanted) {
@@ -399,8 +379,11 @@ function wantedOf(leases: ReadonlyMap<string, Lease>) {
 
 const emptyCoverage = () => ({ namespaces: new Set<string>(), names: new Set<string>(), everything: false });
 
-function stopAll({ kinds, next }: State): void {
-  for (const kind of [...kinds.values(), ...next.values()]) kind.stop();
-  kinds.clear();
-  next.clear();
+function stopKinds({ kinds, next }: State, isUnwanted: (id: string, kind: MirroredKind) => boolean): void {
+  for (const running of [kinds, next])
+    for (const [id, kind] of running) {
+      if (!isUnwanted(id, kind)) continue;
+      kind.stop();
+      running.delete(id);
+    }
 }

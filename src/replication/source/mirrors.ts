@@ -6,12 +6,7 @@ import { linkAbort } from '../../system/runtime/deadline.ts';
 import { describeError } from '../../system/runtime/log.ts';
 import { createMirror, MARK_INTERVAL, type Mirror, type MirrorDeps } from './mirror.ts';
 
-export interface Mirrors {
-  /** Returns a cluster's mirror. A recreated client, for example for another server, gets a new one. */
-  of(cluster: Cluster): Mirror;
-  /** Starts maintaining a cluster's mirror. Idempotent. */
-  keep(cluster: Cluster): void;
-}
+export type Mirrors = ReturnType<typeof createMirrors>;
 
 interface MirrorEntry {
   readonly mirror: Mirror;
@@ -23,11 +18,7 @@ interface MirrorEntry {
  * @param signal ends all watches
  * @param interval the interval between maintenance rounds. Default: {@link MARK_INTERVAL}
  */
-export function createMirrors(
-  deps: MirrorDeps,
-  signal: AbortSignal,
-  interval: Millis = MARK_INTERVAL,
-): Mirrors {
+export function createMirrors(deps: MirrorDeps, signal: AbortSignal, interval: Millis = MARK_INTERVAL) {
   const entries = new Map<string, MirrorEntry>();
   const of = (client: Cluster): MirrorEntry => {
     const cluster = sharedClient(client);
@@ -40,8 +31,10 @@ export function createMirrors(
     return entry;
   };
   return {
-    of: (cluster) => of(cluster).mirror,
-    keep: (cluster) => {
+    /** Returns a cluster's mirror. A recreated client, for example for another server, gets a new one. */
+    of: (cluster: Cluster): Mirror => of(cluster).mirror,
+    /** Starts maintaining a cluster's mirror. Idempotent. */
+    keep: (cluster: Cluster): void => {
       const entry = of(cluster);
       if (entry.isRunning) return;
       entry.isRunning = true;

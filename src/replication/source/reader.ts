@@ -24,18 +24,12 @@ export interface Kinds {
   readonly failed: readonly FailedApi[];
 }
 
-export interface SourceList {
-  readonly items: readonly KubeObject[];
-  /** Everything up to this version is in `items`. */
-  readonly resourceVersion: string;
-}
-
 export interface SourceReader {
   readonly kinds: Kinds;
   /** The scenario's access to the source, which limits the references that are followed. Default: no limit. */
   readonly grant?: Grant | undefined;
   /** Lists a kind in one namespace, or cluster-wide if `namespace` is undefined. @throws KubeError */
-  list(type: ResourceType, namespace: string | undefined, signal: AbortSignal): Promise<SourceList>;
+  list(type: ResourceType, namespace: string | undefined, signal: AbortSignal): Promise<ObjectList>;
   /** @returns undefined when there is none. @throws KubeError */
   get(type: ResourceType, key: Key, signal: AbortSignal): Promise<KubeObject | undefined>;
 }
@@ -166,12 +160,7 @@ export function listFrom(
 }
 
 /** @returns undefined when there is none. @throws KubeError */
-export const getFrom = (
-  cluster: Cluster,
-  type: ResourceType,
-  key: Key,
-  signal: AbortSignal,
-): Promise<KubeObject | undefined> =>
+export const getFrom: typeof getOrList = (cluster, type, key, signal) =>
   retryIfDenied(cluster, signal, () => getOrList(cluster, type, key, signal));
 
 /** @throws KubeError 'Forbidden' only if a ready server denies the request */

@@ -161,8 +161,7 @@ function withRemedy(error: KubeError, type: ResourceType, verb: 'get' | 'list'):
       ? `grant the operator's user in ${error.cluster} permission to ${verb} ${type.resource}${orExclude}`
       : `nothing was captured, because the recovery point would lack ${kind}; check the API server of ${error.cluster}${orExclude}`;
   const { cluster, status, denial } = error;
-  const details = { cluster, cause: error, ...definedFields({ status, denial }) };
-  return new KubeError(error.code, `${error.message} (${remedy})`, details);
+  return new KubeError(error.code, `${error.message} (${remedy})`, { cluster, status, denial, cause: error });
 }
 
 export const keyOf = ({ object }: { readonly object: KubeObject }): string => objectKey(object);

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { KubeObject } from '../../api/object.ts';
 import { minutes } from '../../domain/base/time.ts';
-import { describeStage, isEnd, stageOf, stageTimeout } from './stage.ts';
+import { describeStage, isEnd, type Ongoing, stageOf, stageTimeout } from './stage.ts';
 
 const withStatus = (status: object, kind = 'Backup'): KubeObject => ({
   apiVersion: 'velero.io/v1',
@@ -9,6 +9,12 @@ const withStatus = (status: object, kind = 'Backup'): KubeObject => ({
   metadata: { name: 'b' },
   status,
 });
+
+function ongoing(status: object, kind?: string): Ongoing {
+  const stage = stageOf(withStatus(status, kind));
+  if (isEnd(stage)) throw new Error(`it has ended as ${stage.kind}`);
+  return stage;
+}
 
 test.each([
   [{}, 'untaken'],
@@ -34,7 +40,7 @@ test('a validation failure is described with its errors', () => {
     withStatus({ phase: 'FailedValidation', validationErrors: ['no such location', 'bad filter'] }),
   );
 
-  expect(describeStage(refused)).toContain('no such location; bad filter');
+  expect(refused).toEqual({ kind: 'failed', reason: 'validation failed: no such location; bad filter' });
 });
 
 test('progress is reported in objects, and in volumes once the objects are done', () => {
@@ -50,9 +56,9 @@ test('progress is reported in objects, and in volumes once the objects are done'
     restoreItemOperationsFailed: 1,
   };
 
-  expect(describeStage(stageOf(withStatus(objects)))).toBe('12 of 40 objects');
-  expect(describeStage(stageOf(withStatus(volumes)))).toBe('1 of 3 volumes');
-  expect(describeStage(stageOf(withStatus(restored, 'Restore')))).toBe('1 of 2 volumes');
+  expect(describeStage(ongoing(objects))).toBe('12 of 40 objects');
+  expect(describeStage(ongoing(volumes))).toBe('1 of 3 volumes');
+  expect(describeStage(ongoing(restored, 'Restore'))).toBe('1 of 2 volumes');
 });
 
 test('only terminal phases count as finished', () => {
@@ -66,10 +72,10 @@ test('only terminal phases count as finished', () => {
 });
 
 test('a data transfer may take hours, and an object the snapshot timeout plus ten minutes', () => {
-  const running = stageOf(withStatus({ phase: 'InProgress' }));
-  const moving = stageOf(withStatus({ phase: 'WaitingForPluginOperations' }));
+  const running = ongoing({ phase: 'InProgress' });
+  const moving = ongoing({ phase: 'WaitingForPluginOperations' });
 
   expect(stageTimeout(running, minutes(20))).toBe(minutes(30));
   expect(stageTimeout(moving, minutes(5))).toBeGreaterThan(minutes(4 * 60));
-  expect(stageTimeout(stageOf(withStatus({})), minutes(5))).toBe(minutes(1));
+  expect(stageTimeout(ongoing({}), minutes(5))).toBe(minutes(1));
 });

@@ -24,6 +24,7 @@ export type Stage =
   | { readonly kind: 'failed'; readonly reason: string };
 
 export type End = Extract<Stage, { kind: 'completed' | 'partially-failed' | 'failed' }>;
+export type Ongoing = Exclude<Stage, End>;
 
 export const isEnd = (stage: Stage): stage is End =>
   stage.kind === 'completed' || stage.kind === 'partially-failed' || stage.kind === 'failed';
@@ -79,7 +80,7 @@ function validationErrors(object: KubeObject): string {
 }
 
 /** Describes the stage for a message, such as `12 of 40 objects`. */
-export function describeStage(stage: Stage): string {
+export function describeStage(stage: Ongoing): string {
   switch (stage.kind) {
     case 'untaken':
       return 'not started yet';
@@ -87,12 +88,6 @@ export function describeStage(stage: Stage): string {
       return stage.position === undefined ? 'queued' : `number ${stage.position} in the queue`;
     case 'running':
       return `${stage.done ?? 0} of ${stage.total ?? '?'} ${stage.part === 'volumes' ? 'volumes' : 'objects'}`;
-    case 'completed':
-      return 'completed';
-    case 'partially-failed':
-      return 'completed with errors';
-    case 'failed':
-      return `failed: ${stage.reason}`;
   }
 }
 
@@ -110,7 +105,7 @@ export const ITEM_OPERATION_HOURS = 4;
  * @param snapshots how long snapshots may take: spec.replication.volumes.snapshotTimeout
  * @param queued how long it may wait for others
  */
-export function stageTimeout(stage: Stage, snapshots: Millis, queued: Millis = QUEUE_TIMEOUT): Millis {
+export function stageTimeout(stage: Ongoing, snapshots: Millis, queued: Millis = QUEUE_TIMEOUT): Millis {
   switch (stage.kind) {
     case 'untaken':
       return PICKUP_TIMEOUT;
@@ -120,9 +115,5 @@ export function stageTimeout(stage: Stage, snapshots: Millis, queued: Millis = Q
       return stage.part === 'volumes'
         ? minutes(ITEM_OPERATION_HOURS * 60 + 10)
         : minutes((ITEM_TIMEOUT + snapshots) / 60_000);
-    case 'completed':
-    case 'partially-failed':
-    case 'failed':
-      return minutes(0);
   }
 }

@@ -13,7 +13,7 @@ import type { Log } from '../../system/runtime/log.ts';
 import { pollUntil } from '../../system/runtime/poll.ts';
 import { VeleroProblem } from './location.ts';
 import { GROUP, labelValue } from './settings.ts';
-import { describeStage, isEnd, type Stage, stageOf, stageTimeout } from './stage.ts';
+import { describeStage, isEnd, type Ongoing, type Stage, stageOf, stageTimeout } from './stage.ts';
 
 export interface Followed {
   readonly cluster: Cluster;
@@ -96,7 +96,7 @@ async function failIfMoverIdle(followed: Followed, stage: Stage, signal: AbortSi
     throw new VeleroProblem(`${type.kind} ${namespace}/${name} in ${cluster.name} is waiting: ${idle}`);
 }
 
-function timeoutProblem({ cluster, type, namespace, name }: Followed, stage: Stage): VeleroProblem {
+function timeoutProblem({ cluster, type, namespace, name }: Followed, stage: Ongoing): VeleroProblem {
   const subject = `${type.kind} ${namespace}/${name}`;
   if (stage.kind === 'untaken')
     return new VeleroProblem(
@@ -159,10 +159,9 @@ function toTransfer(object: KubeObject, kind: string): Transfer {
     kind === 'Backup'
       ? [textAt(object, 'spec', 'sourceNamespace'), textAt(object, 'spec', 'sourcePVC')]
       : [textAt(object, 'spec', 'targetVolume', 'namespace'), textAt(object, 'spec', 'targetVolume', 'pvc')];
-  const configuredMover = textAt(object, 'spec', 'datamover') ?? '';
   return {
     claim: `PersistentVolumeClaim/${namespace}/${name}`,
-    mover: configuredMover === '' ? 'velero' : configuredMover,
+    mover: textAt(object, 'spec', 'datamover') || 'velero',
     state: stateOf(textAt(object, 'status', 'phase') ?? ''),
     ownerLabel: object.metadata.labels?.[`velero.io/${kind.toLowerCase()}-name`],
   };

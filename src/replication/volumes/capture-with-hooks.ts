@@ -38,14 +38,7 @@ export async function captureVolumesWithHooks(
   // Planning starts online backups, which must end with the capture, however early that is.
   using planning = scopedAbort(signal);
   const planned = await planVolumeCapture(request, deps, planning.signal);
-  return planned.kind === 'incomplete' ? planned : await captureAsPlanned(planned, deps, signal);
-}
-
-async function captureAsPlanned(
-  planned: VolumeCapturePlan,
-  deps: VolumeDeps,
-  signal: AbortSignal,
-): Promise<HookedVolumeCapture> {
+  if (planned.kind === 'incomplete') return planned;
   const { spec, regions } = planned;
   const results: VolumeCaptureResult[] = [];
   const { hooks } = spec.replication;

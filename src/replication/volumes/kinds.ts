@@ -116,28 +116,18 @@ export function selectorOf({ owner }: Pick<PointOwner, 'owner'>, purpose: Purpos
 }
 
 /** Returns the recovery point that an object belongs to; undefined if another operator or store created it. */
-export function pointOf(
-  { metadata }: KubeObject,
-  { owner, store, succeeds }: PointOwner,
-): string | undefined {
-  const { annotations = {} } = metadata;
-  const uid = annotations[UID_ANNOTATION];
-  const objective = annotations[OBJECTIVE_ANNOTATION];
-  const { namespace, name } = owner;
-  const creator = {
-    scenario: uid === undefined ? { namespace, name } : { namespace, name, uid },
-    ...(objective === undefined ? {} : { objective }),
-  };
+export function pointOf(object: KubeObject, { owner, store, succeeds }: PointOwner): string | undefined {
+  const { annotations = {} } = object.metadata;
+  const { uid, objective } = creatorOf(object);
+  const creator = { scenario: { namespace: owner.namespace, name: owner.name, uid }, objective };
   const marked = annotations[STORE_ANNOTATION] ?? '';
   if (!isOwn(creator, owner) || (marked !== store && succeeds?.(marked) !== true)) return undefined;
   return annotations[RECOVERY_POINT_ANNOTATION];
 }
 
 /** Whether an object was created for an earlier scenario with the same name, which has since been deleted. */
-export const isFromDeletedScenario = (
-  { metadata: { annotations } }: KubeObject,
-  { owner }: PointOwner,
-): boolean => annotations?.[UID_ANNOTATION] !== owner.uid;
+export const isFromDeletedScenario = (object: KubeObject, { owner }: PointOwner): boolean =>
+  creatorOf(object).uid !== owner.uid;
 
 /** Also true for an object that this scenario created while it had another store. */
 export const isOwnInAnyStore = (object: KubeObject, creator: PointOwner): boolean =>
@@ -181,10 +171,8 @@ export function modeOf(pvc: KubeObject): 'Filesystem' | 'Block' {
 }
 
 /** Returns the name of the PVC's PersistentVolume; undefined while it has none, and so no data. */
-export function volumeNameOf(pvc: KubeObject | undefined): string | undefined {
-  const name = textAt(pvc, 'spec', 'volumeName') ?? '';
-  return name === '' ? undefined : name;
-}
+export const volumeNameOf = (pvc: KubeObject | undefined): string | undefined =>
+  textAt(pvc, 'spec', 'volumeName') || undefined;
 
 /** Whether there is data to copy. A pre-bound PVC names its volume while it is still Pending. */
 export function hasVolume(pvc: KubeObject): boolean {

@@ -6,17 +6,13 @@ import type { ScenarioName } from '../scenario.ts';
 
 export type TransferId = Pick<Transfer, 'claim' | 'operation' | 'region'>;
 
-export interface Transfers {
-  report(scenario: ScenarioName, transfer: Transfer): void;
-  end(scenario: ScenarioName, transfer: TransferId): void;
-  of(scenario: ScenarioName): readonly Transfer[];
-}
+export type Transfers = ReturnType<typeof createTransfers>;
 
 /** A transfer that is no longer reported belonged to work that was cancelled. */
 const EXPIRES_AFTER = seconds(20);
 
 /** @param onChange called with the key of the scenario */
-export function createTransfers(clock: Pick<Clock, 'tick'>, onChange: (scenario: string) => void): Transfers {
+export function createTransfers(clock: Pick<Clock, 'tick'>, onChange: (scenario: string) => void) {
   const all = new Map<
     string,
     { readonly scenario: string; readonly transfer: Transfer; readonly at: Tick }
@@ -24,16 +20,16 @@ export function createTransfers(clock: Pick<Clock, 'tick'>, onChange: (scenario:
   const idOf = (scenario: ScenarioName, { claim, operation, region }: TransferId): string =>
     [keyText(scenario), claim, operation, region].join(' ');
   return {
-    report: (scenario, transfer) => {
+    report: (scenario: ScenarioName, transfer: Transfer): void => {
       const id = idOf(scenario, transfer);
       const isNew = JSON.stringify(all.get(id)?.transfer) !== JSON.stringify(transfer);
       all.set(id, { scenario: keyText(scenario), transfer, at: clock.tick() });
       if (isNew) onChange(keyText(scenario));
     },
-    end: (scenario, transfer) => {
+    end: (scenario: ScenarioName, transfer: TransferId): void => {
       if (all.delete(idOf(scenario, transfer))) onChange(keyText(scenario));
     },
-    of: (scenario) => {
+    of: (scenario: ScenarioName): readonly Transfer[] => {
       for (const [id, { at }] of all) if (between(at, clock.tick()) > EXPIRES_AFTER) all.delete(id);
       return [...all.values()]
         .filter((entry) => entry.scenario === keyText(scenario))

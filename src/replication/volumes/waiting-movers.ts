@@ -67,34 +67,29 @@ interface Owner {
   readonly lane?: string | undefined;
 }
 
-export interface WaitingMovers {
-  /** Those of one scenario in one region that still take tasks. */
-  of(owner: Owner): readonly Entry[];
-  hasRoom(owner: Owner, occasion: Occasion, maxPods: number): boolean;
-  add(owner: Owner, entry: Entry): void;
-  /** The scenario gets no new ones in the region for a while. */
-  pause(owner: Owner): void;
-}
+export type WaitingMovers = ReturnType<typeof createWaitingMovers>;
 
 const PAUSE = minutes(10);
 
 const keyOf = ({ region, creator: { owner }, lane = '' }: Owner): string =>
   `${region.name} ${owner.namespace}/${owner.name} ${lane}`;
 
-export function createWaitingMovers(clock: { tick(): Tick }, process: AbortSignal): WaitingMovers {
+export function createWaitingMovers(clock: { tick(): Tick }, process: AbortSignal) {
   const entries = new Map<Entry, { readonly key: string; readonly region: string }>();
   const pausedAt = new Map<string, Tick>();
   const pause = (owner: Owner): void => void pausedAt.set(keyOf(owner), clock.tick());
   return {
+    /** The scenario gets no new ones in the region for a while. */
     pause,
-    of: (owner) =>
+    /** Those of one scenario in one region that still take tasks. */
+    of: (owner: Owner): readonly Entry[] =>
       [...entries].flatMap(([entry, { key }]) => (key === keyOf(owner) && !entry.pod.hasEnded ? entry : [])),
-    hasRoom: (owner, occasion, maxPods) => {
+    hasRoom: (owner: Owner, occasion: Occasion, maxPods: number): boolean => {
       for (const [key, at] of pausedAt) if (between(at, clock.tick()) > PAUSE) pausedAt.delete(key);
       const { length } = [...entries.values()].filter(({ region }) => region === owner.region.name);
       return !pausedAt.has(keyOf(owner)) && length < maxWaitingPods(occasion, maxPods);
     },
-    add: ({ region, creator, lane }, entry) => {
+    add: ({ region, creator, lane }: Owner, entry: Entry): void => {
       entries.set(entry, { key: keyOf({ region, creator, lane }), region: region.name });
       void entry.pod
         .tend(process, () => pause({ region, creator, lane }))

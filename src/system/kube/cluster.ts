@@ -29,12 +29,12 @@ export interface Urgency {
    * For health checks and the operator's Lease: does not wait behind other calls, so that a busy client does not look
    * like a failed server.
    */
-  readonly isUrgent?: boolean;
+  readonly isUrgent?: boolean | undefined;
 }
 
 export interface RawOptions extends Urgency {
   /** Limits the tries while the server is unreachable. @default 3 */
-  readonly attempts?: number;
+  readonly attempts?: number | undefined;
   /** Also repeats the request after status 500, until its deadline. */
   readonly retriesServerError?: boolean;
 }
@@ -71,7 +71,7 @@ export interface DiscoverOptions {
 /** A complete list, all pages, at one resourceVersion. */
 export interface ObjectList {
   readonly items: readonly KubeObject[];
-  /** Opaque; only ever handed back to the same cluster. */
+  /** Everything up to this version is in `items`. Opaque; only ever handed back to the same cluster. */
   readonly resourceVersion: string;
 }
 

@@ -35,11 +35,11 @@ export function enforce(denial: Denial | undefined, { name }: Pick<Cluster, 'nam
 const OPEN_PATHS: readonly string[] = ['/readyz', '/version', '/.well-known/openid-configuration'];
 const POD_PATH = /^\/api\/v1\/namespaces\/([^/]+)\/pods\/([^/]+)\/(log|proxy)\b/;
 
-const refTo = ({ group, kind, namespaced }: ResourceType, { namespace, name }: Partial<Key>): ObjectRef => ({
-  group,
-  kind,
-  name: name ?? '',
-  ...(namespaced && namespace !== undefined && { namespace }),
+export const refTo = (type: ResourceType, { namespace, name = '' }: Partial<Key>): ObjectRef => ({
+  group: type.group,
+  kind: type.kind,
+  name,
+  ...(type.namespaced && namespace !== undefined && { namespace }),
 });
 
 /** @param owners the values of the scenario label that mark an object as this scenario's */

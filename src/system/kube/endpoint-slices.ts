@@ -1,5 +1,5 @@
 /** Lists the EndpointSlices of a Service. */
-import { arrayAt } from '../../api/fields.ts';
+import { arrayAt, textsAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import type { Cluster } from './cluster.ts';
 import { listOf } from './requests.ts';
@@ -19,6 +19,5 @@ export function listEndpointSlices(
 export async function apiServers(target: Cluster, signal: AbortSignal): Promise<readonly string[]> {
   const slices = await listEndpointSlices(target, 'default', 'kubernetes', signal);
   const endpoints = slices.flatMap((slice) => arrayAt(slice, 'endpoints'));
-  const addresses = endpoints.flatMap((endpoint) => arrayAt(endpoint, 'addresses'));
-  return addresses.filter((address) => typeof address === 'string');
+  return endpoints.flatMap((endpoint) => textsAt(endpoint, 'addresses'));
 }

@@ -33,14 +33,7 @@ export class KubeError extends Error {
   constructor(
     code: KubeErrorCode,
     message: string,
-    details: {
-      readonly cluster: string;
-      readonly status?: number;
-      readonly denial?: NonNullable<KubeError['denial']>;
-      readonly unchangeable?: readonly string[];
-      readonly otherCluster?: string;
-      readonly cause?: unknown;
-    },
+    details: Pick<KubeError, 'cluster'> & Partial<Omit<KubeError, 'name' | 'code' | 'message' | 'stack'>>,
   ) {
     super(message, details.cause === undefined ? undefined : { cause: details.cause });
     this.code = code;

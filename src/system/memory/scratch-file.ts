@@ -23,14 +23,7 @@ export interface Extent {
   readonly tag: string;
 }
 
-export interface ScratchFile {
-  /** @throws ScratchError */
-  write(value: Uint8Array): Extent;
-  /** @throws ScratchError if the disk fails or the file was modified */
-  read(extent: Extent): Buffer;
-  /** Frees the space of a value that will not be read again. */
-  release(extent: Extent): void;
-}
+export type ScratchFile = ReturnType<typeof scratchFile>;
 
 export class ScratchError extends Error {
   override readonly name = 'ScratchError';
@@ -38,7 +31,7 @@ export class ScratchError extends Error {
 }
 
 /** The file is created on the first write. */
-export function scratchFile(directory: string, capacity = CAPACITY_BYTES): ScratchFile {
+export function scratchFile(directory: string, capacity = CAPACITY_BYTES) {
   const key = randomBytes(32);
   const free: number[] = [];
   let blockCount = 0;
@@ -57,7 +50,8 @@ export function scratchFile(directory: string, capacity = CAPACITY_BYTES): Scrat
     for (const block of blocks.toReversed()) free.push(block);
   };
   return {
-    write: (value) => {
+    /** @throws ScratchError */
+    write: (value: Uint8Array): Extent => {
       const blocks = allocate(Math.ceil(value.byteLength / BLOCK_BYTES));
       const iv = randomBytes(12);
       const cipher = createCipheriv(CIPHER, key, iv);
@@ -75,7 +69,8 @@ export function scratchFile(directory: string, capacity = CAPACITY_BYTES): Scrat
         tag: cipher.getAuthTag().toString('hex'),
       };
     },
-    read: ({ blocks, bytes, iv, tag }) => {
+    /** @throws ScratchError if the disk fails or the file was modified */
+    read: ({ blocks, bytes, iv, tag }: Extent): Buffer => {
       const encrypted = Buffer.allocUnsafe(bytes);
       const decipher = createDecipheriv(CIPHER, key, Buffer.from(iv, 'hex')).setAuthTag(
         Buffer.from(tag, 'hex'),
@@ -89,6 +84,7 @@ export function scratchFile(directory: string, capacity = CAPACITY_BYTES): Scrat
         throw failure('cannot be read', error);
       }
     },
+    /** Frees the space of a value that will not be read again. */
     release,
   };
 }

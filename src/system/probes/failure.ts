@@ -16,12 +16,6 @@ export class ProbeFailure extends Error {
   }
 }
 
-export interface FailureText {
-  readonly reason: ProbeFailureReason;
-  /** Never contains a URL, header or body, which may hold secrets. */
-  readonly message: string;
-}
-
 const REASONS: Readonly<Record<NetworkErrorCategory, ProbeFailureReason>> = {
   refused: 'refused',
   reset: 'refused',
@@ -38,8 +32,11 @@ const REASONS: Readonly<Record<NetworkErrorCategory, ProbeFailureReason>> = {
   protocol: 'protocol',
 };
 
-/** @param error anything that a socket, TLS or undici rejected with */
-export function explainFailure(error: unknown): FailureText {
+/**
+ * The message never contains a URL, header or body, which may hold secrets.
+ * @param error anything that a socket, TLS or undici rejected with
+ */
+export function explainFailure(error: unknown): Pick<ProbeFailure, 'reason' | 'message'> {
   if (error instanceof ProbeFailure) return { reason: error.reason, message: error.message };
   if (error instanceof ProxyError)
     return { reason: error.failed === 'proxy' ? 'proxy' : 'unreachable', message: error.message };

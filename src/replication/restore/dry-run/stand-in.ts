@@ -2,7 +2,7 @@
  * Dry-runs objects under rules that their namespace does not have in the target yet, in a stand-in namespace that has
  * them. Other controllers react to each new namespace, so an acceptance is reused until its inputs change.
  */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { fieldsAt, pick, textAt } from '../../../api/fields.ts';
 import { isPresent, type KubeObject, objectKey } from '../../../api/object.ts';
 import { FENCE_LABEL, RECOVERY_POINT_ANNOTATION } from '../../../api/ownership.ts';
@@ -187,8 +187,7 @@ export class StandIns {
   }
 }
 
-const hashOf = (value: unknown): string =>
-  createHash('sha256').update(JSON.stringify(value)).digest('base64');
+const hashOf = (value: unknown): string => hash('sha256', JSON.stringify(value), 'base64');
 
 const withoutStandIn = (namespace: string, problem: string): DryRunAnswer => ({
   kind: 'not-rehearsed',

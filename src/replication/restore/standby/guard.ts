@@ -10,22 +10,17 @@ import { isStandby } from '../../../domain/data/standby/annotation.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
 
-interface Observed {
-  readonly resourceVersion: string | undefined;
-  readonly isStandby: boolean;
-}
-
 export function onlyStandby(cluster: Cluster): Cluster {
-  const observed = new Map<string, Observed>();
+  /** The last seen resourceVersion of each object, or undefined if it was no standby object then. */
+  const observed = new Map<string, string | undefined>();
   const record = (object: KubeObject): KubeObject => {
-    const { resourceVersion } = object.metadata;
-    observed.set(objectKey(object), { resourceVersion, isStandby: isStandby(object) });
+    observed.set(objectKey(object), isStandby(object) ? object.metadata.resourceVersion : undefined);
     return object;
   };
   /** @throws KubeError code 'Conflict' when the object is not known to be a standby */
   const versionOf = (key: string): string => {
-    const { resourceVersion, isStandby: wasStandby = false } = observed.get(key) ?? {};
-    if (wasStandby && resourceVersion !== undefined) return resourceVersion;
+    const resourceVersion = observed.get(key);
+    if (resourceVersion !== undefined) return resourceVersion;
     const message = `${key} in ${cluster.name} is no longer a standby object, so it is left unchanged`;
     throw new KubeError('Conflict', message, { cluster: cluster.name });
   };

@@ -1,21 +1,19 @@
 /** Lists a scenario's standby and active objects in a recovery cluster. Those with a copy of its label are omitted. */
-import { type KubeObject, objectKey } from '../../../api/object.ts';
+import { objectKey } from '../../../api/object.ts';
 import { SCENARIO_LABEL, scenarioLabel, scenarioOf } from '../../../api/ownership.ts';
 import { isViewKind } from '../../../domain/graph/selection/platform-objects.ts';
 import { kindName } from '../../../domain/objects/kinds.ts';
-import type { Cluster, ResourceType } from '../../../system/kube/cluster.ts';
+import type { Cluster } from '../../../system/kube/cluster.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
 import { orError } from '../../../system/runtime/deadline.ts';
 import { inParallel } from '../../../system/runtime/parallel.ts';
 import type { ScenarioIdentity } from '../../scenario.ts';
+import type { SourceObject } from '../../source/source.ts';
 
 /** The maximum number of concurrent lists. */
 const PARALLEL = 4;
 
-export interface Live {
-  readonly object: KubeObject;
-  readonly type: ResourceType;
-}
+export type Live = SourceObject;
 
 /**
  * @param kinds `Deployment.apps` and so on; undefined for every kind the cluster serves

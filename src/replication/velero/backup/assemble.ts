@@ -3,7 +3,7 @@
  * their restore order, and how the data of each PVC is stored. The archive is not modified and may contain more.
  */
 import { textAt } from '../../../api/fields.ts';
-import { groupOf, type KubeObject, type ObjectRef, objectKey, refKey } from '../../../api/object.ts';
+import { groupOf, type KubeObject, objectKey, refKey } from '../../../api/object.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { Instant } from '../../../domain/base/time.ts';
 import { sameStorageWarnings } from '../../../domain/data/volumes/same-storage.ts';
@@ -12,7 +12,7 @@ import { excludedSince } from '../../../domain/executions/protection/excluded-si
 import { kindName } from '../../../domain/objects/kinds.ts';
 import type { PointManifest, PointObject } from '../../../domain/objects/point-format/point.ts';
 import type { ResourceType } from '../../../system/kube/cluster.ts';
-import type { Key } from '../../../system/kube/controller/reconciler.ts';
+import { refTo } from '../../../system/kube/confined-cluster.ts';
 import { sizeOf } from '../../../system/memory/object-size.ts';
 import { exceeds } from '../../../system/memory/size-limits.ts';
 import { baselinesFromManifest, updateBaselines } from '../../capture/baselines.ts';
@@ -30,7 +30,7 @@ import { volumesOf } from '../results/volume-info.ts';
 import type { VeleroDeps } from '../settings.ts';
 import { wantsData } from './request.ts';
 
-export interface BackupContents {
+export interface BackupContents extends Pick<Regions, 'baselines' | 'lastGood'> {
   readonly name: string;
   /** The content of `<backup>-volumeinfo.json.gz`. */
   readonly volumeInfo: unknown;
@@ -45,8 +45,6 @@ export interface BackupContents {
   readonly before?: PointManifest | undefined;
   /** Whether the source region is known to be healthy. Default false. */
   readonly isHealthy?: boolean;
-  readonly baselines?: Regions['baselines'];
-  readonly lastGood?: Regions['lastGood'];
   /** Uid of the objective cluster, when known. */
   readonly objective?: string | undefined;
   /** The backup contains every change before this time. */
@@ -190,7 +188,7 @@ export function archiveReader({ objects, types, hidden }: Archived): SourceReade
   const lookup = (group: string, kind: string) => known.get(kindName(group, kind));
   return {
     kinds: { all: [...known.values()], lookup, failed: [] },
-    get: async (type, key) => visible.get(refKey(refFor(type, key))),
+    get: async (type, key) => visible.get(refKey(refTo(type, key))),
     list: async (type, namespace) => ({
       items: [...visible.values()].filter(
         (object) =>
@@ -199,10 +197,6 @@ export function archiveReader({ objects, types, hidden }: Archived): SourceReade
       resourceVersion: '',
     }),
   };
-}
-
-function refFor({ group, kind, namespaced }: ResourceType, { namespace, name }: Key): ObjectRef {
-  return namespaced && namespace !== undefined ? { group, kind, namespace, name } : { group, kind, name };
 }
 
 const isOfType = ({ apiVersion, kind }: KubeObject, type: ResourceType): boolean =>

@@ -5,7 +5,7 @@
  */
 import { gzipSync } from 'node:zlib';
 import { fieldsAt, textAt } from '../../../api/fields.ts';
-import { groupOf, type KubeObject, withMetadata } from '../../../api/object.ts';
+import { annotated, groupOf, type KubeObject, withMetadata } from '../../../api/object.ts';
 import { isRestoredByVelero } from '../../../domain/data/volumes/methods.ts';
 import type { PointManifest } from '../../../domain/objects/point-format/point.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
@@ -155,8 +155,7 @@ export function withUpload(captured: KubeObject, prepared: KubeObject): KubeObje
   const upload = uploadName(captured);
   const { uid } = captured.metadata;
   if (upload === undefined || uid === undefined) return prepared;
-  const annotations = { ...prepared.metadata.annotations, [UPLOAD_NAME]: upload };
-  return { ...prepared, metadata: { ...prepared.metadata, uid, annotations } };
+  return annotated(withMetadata(prepared, { uid }), { [UPLOAD_NAME]: upload });
 }
 
 function uploadName(object: KubeObject): string | undefined {

@@ -105,12 +105,8 @@ export function withWarnings(
           : warning.name === name && warning.namespace === namespace),
     );
     for (const warning of relevant) attached.add(warning);
-    const texts = [...new Set(relevant.map(({ text }) => `Velero warns: ${text}`))].slice(
-      0,
-      MAX_WARNINGS_PER_OBJECT,
-    );
-    if (texts.length === 0) return outcome;
-    return withNote(outcome, texts.join('; '));
+    const texts = [...new Set(relevant.map(({ text }) => `Velero warns: ${text}`))];
+    return withNote(outcome, texts.slice(0, MAX_WARNINGS_PER_OBJECT).join('; ') || undefined);
   });
 }
 

@@ -36,7 +36,7 @@ import {
   type VeleroSite,
   waveName,
 } from '../settings.ts';
-import { describeStage, type End, ITEM_OPERATION_HOURS, isEnd, type Stage } from '../stage.ts';
+import { describeStage, type End, ITEM_OPERATION_HOURS, isEnd, type Ongoing } from '../stage.ts';
 import { describeTransfers, type Followed, untilEnded } from '../until-ended.ts';
 import { dataMoverPvcs, unpopulatedPvcs } from './data-mover-pvcs.ts';
 import { type Derived, derive, pvcsWithoutDataMover } from './derived-backup.ts';
@@ -163,7 +163,7 @@ async function awaitWave(
   return { kind: 'ended', failed: new Map([...failed, ...unpopulatedPvcs(pvcs)]), warnings };
 }
 
-async function describeWait(followed: Followed, stage: Stage, signal: AbortSignal) {
+async function describeWait(followed: Followed, stage: Ongoing, signal: AbortSignal) {
   const { cluster, name } = followed;
   if (stage.kind === 'untaken')
     return `Velero in ${cluster.name} has not started restore ${name} yet: it runs one restore at a time; check that the Velero server is running`;

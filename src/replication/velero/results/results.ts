@@ -4,7 +4,7 @@
  */
 
 import { gunzipSync } from 'node:zlib';
-import { at, type Fields, fieldsAt, isFields, textsAt } from '../../../api/fields.ts';
+import { at, type Fields, fieldsAt, parseJson, textsAt } from '../../../api/fields.ts';
 import { groupOf, type ObjectRef, refKey } from '../../../api/object.ts';
 import { emptyIfOversized } from '../../../system/store/limits.ts';
 import type { Store } from '../../../system/store/store.ts';
@@ -25,10 +25,7 @@ const MAX_UNPACKED_BYTES = 128 * 2 ** 20;
 /** Parses a gzipped JSON file. Returns undefined if it is invalid or too large. */
 export function unpackJson(packed: Uint8Array): unknown {
   try {
-    const value: unknown = JSON.parse(
-      gunzipSync(packed, { maxOutputLength: MAX_UNPACKED_BYTES }).toString('utf8'),
-    );
-    return value;
+    return parseJson(gunzipSync(packed, { maxOutputLength: MAX_UNPACKED_BYTES }).toString('utf8'));
   } catch {
     return undefined;
   }
@@ -64,10 +61,9 @@ function parseMessage(text: string, namespace: string | undefined): ResultMessag
   const line = LOG_LINE.exec(text)?.groups;
   if (line !== undefined && (line['message'] ?? line['error']) !== undefined) {
     const item = ACTION_ITEM.exec(line['error'] ?? '')?.groups;
-    const itemNamespace = item?.['namespace'] === '' ? undefined : item?.['namespace'];
     return {
       resource: line['resource'] ?? item?.['resource'],
-      namespace: namespace ?? itemNamespace,
+      namespace: namespace ?? (item?.['namespace'] || undefined),
       name: line['name'] ?? item?.['name'],
       text: redact([line['message'], line['error']].filter(Boolean).join(': '), MAX_MESSAGE_LENGTH),
     };
@@ -93,8 +89,7 @@ const ENTRY = /^(?:(?<namespace>[^/]+)\/)?(?<name>[^/]+)\((?<action>created|upda
  */
 export function readRestored(list: unknown): ReadonlyMap<string, RestoredAs> {
   const restored = new Map<string, RestoredAs>();
-  if (!isFields(list)) return restored;
-  for (const type of Object.keys(list)) {
+  for (const type of Object.keys(fieldsAt(list) ?? {})) {
     const slash = type.lastIndexOf('/');
     const group = groupOf(type.slice(0, slash));
     for (const entry of textsAt(list, type)) {

@@ -78,14 +78,11 @@ export async function lastErrors(packed: Uint8Array): Promise<readonly string[]>
       if (bytes > MAX_LOG_BYTES) break;
     }
   } catch (error) {
-    if (!isGzipError(error)) throw error;
+    if (textAt(error, 'code')?.startsWith('Z_') !== true) throw error;
   }
   take(rest);
   return [...errors];
 }
-
-const isGzipError = (error: unknown): boolean =>
-  error instanceof Error && 'code' in error && String(error.code).startsWith('Z_');
 
 /** @returns undefined if the line is not an error */
 function errorIn(line: string): string | undefined {

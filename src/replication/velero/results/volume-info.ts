@@ -1,5 +1,5 @@
 /** Reads Velero's results for PVCs: how a backup stores their data, and how their data transfers ended. Pure. */
-import { at, numberAt, textAt } from '../../../api/fields.ts';
+import { arrayAt, at, numberAt, textAt } from '../../../api/fields.ts';
 import { refKey } from '../../../api/object.ts';
 import type { PointVolume } from '../../../domain/objects/point-format/point.ts';
 import { excluded } from '../../volumes/choose/choose.ts';
@@ -19,8 +19,7 @@ interface PvcOperation {
  * @param file the parsed file, or undefined if it is missing
  */
 export function pvcOperations(file: unknown): readonly PvcOperation[] {
-  const operations: readonly unknown[] = Array.isArray(file) ? file : [];
-  return operations.flatMap((operation) => {
+  return arrayAt(file).flatMap((operation) => {
     const identifier = (field: string) => textAt(operation, 'spec', 'resourceIdentifier', field);
     const namespace = identifier('Namespace');
     const name = identifier('Name');
@@ -49,7 +48,7 @@ export interface PointPvc {
  * @param wanted whether the scenario replicates volume data
  */
 export function volumesOf(pvcs: readonly PointPvc[], info: unknown, wanted: boolean): readonly PointVolume[] {
-  const entries = entriesOf(info);
+  const entries = arrayAt(info);
   return pvcs.map(({ key: claim, isBlock }) => {
     const entry = entries.find((candidate) => claimOf(candidate) === claim);
     if (!wanted) return excluded(claim, 'spec.replication.volumes excludes the data of all PVCs');
@@ -61,8 +60,6 @@ export function volumesOf(pvcs: readonly PointPvc[], info: unknown, wanted: bool
     return volumeOf(claim, isBlock, entry);
   });
 }
-
-const entriesOf = (info: unknown): readonly unknown[] => (Array.isArray(info) ? info : []);
 
 const claimOf = (entry: unknown): string =>
   `PersistentVolumeClaim/${textAt(entry, 'pvcNamespace')}/${textAt(entry, 'pvcName')}`;
@@ -123,7 +120,7 @@ export function failedVolumes(
   info: unknown,
   operations: readonly PvcOperation[],
 ): readonly string[] {
-  return entriesOf(info).flatMap((entry) => {
+  return arrayAt(info).flatMap((entry) => {
     const claim = claimOf(entry);
     if (!isFailed(entry) || !pvcs.includes(claim)) return [];
     const error = operations.find((operation) => operation.claim === claim)?.error;
@@ -139,7 +136,7 @@ const VELERO_ONLY_METHODS = new Map([
 
 /** Names each of the PVCs whose data is in the backup, but in a form that Antipode cannot restore. */
 export const veleroOnlyVolumes = (pvcs: readonly string[], info: unknown): readonly string[] =>
-  entriesOf(info).flatMap((entry) => {
+  arrayAt(info).flatMap((entry) => {
     const method = VELERO_ONLY_METHODS.get(textAt(entry, 'backupMethod') ?? '');
     return method !== undefined && pvcs.includes(claimOf(entry)) ? [`${claimOf(entry)} (${method})`] : [];
   });

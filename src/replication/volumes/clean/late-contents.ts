@@ -8,27 +8,23 @@ import { between, type Clock, minutes, type Tick } from '../../../domain/base/ti
 /** Much longer than a controller keeps acting on a stale cache. */
 const TRACKING_PERIOD = minutes(60);
 
-export interface LateContents {
-  /** @param content the name that the content would have */
-  note(cluster: string, content: string): void;
-  /** Returns the names of the contents that may still appear. */
-  of(cluster: string): readonly string[];
-  /** Stops tracking a content that has appeared and been deleted. */
-  forget(cluster: string, content: string): void;
-}
+export type LateContents = ReturnType<typeof lateContents>;
 
-export function lateContents(clock: Pick<Clock, 'tick'>): LateContents {
+export function lateContents(clock: Pick<Clock, 'tick'>) {
   const tracked = new Map<string, Map<string, Tick>>();
   return {
-    note: (cluster, content) => {
+    /** @param content the name that the content would have */
+    note: (cluster: string, content: string): void => {
       tracked.getOrInsert(cluster, new Map()).set(content, clock.tick());
     },
-    of: (cluster) => {
+    /** Returns the names of the contents that may still appear. */
+    of: (cluster: string): readonly string[] => {
       const names = tracked.get(cluster) ?? new Map<string, Tick>();
       for (const [name, since] of names)
         if (between(since, clock.tick()) >= TRACKING_PERIOD) names.delete(name);
       return [...names.keys()];
     },
-    forget: (cluster, content) => void tracked.get(cluster)?.delete(content),
+    /** Stops tracking a content that has appeared and been deleted. */
+    forget: (cluster: string, content: string): void => void tracked.get(cluster)?.delete(content),
   };
 }

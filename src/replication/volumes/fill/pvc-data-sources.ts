@@ -23,30 +23,23 @@ import { createImport, groupOf, removeImportsOfOtherPoints } from './import.ts';
 import type { NameConflict } from './name-conflict.ts';
 
 /** The data sources for the PVCs of one recovery point in one target cluster. */
-export interface PvcDataSources {
-  /** Returns the PVC to create. It is unchanged if the recovery point has no snapshot of it. */
-  filled(key: string, claim: KubeObject): KubeObject;
-  /** Imports the PVC's snapshot. Idempotent. @returns a name conflict, if any. @throws KubeError */
-  provide(key: string, signal: AbortSignal): Promise<NameConflict | undefined>;
-}
+export type PvcDataSources = ReturnType<typeof pvcDataSources>;
 
 /** @param manifest with the recovery region's names */
-export function pvcDataSources(
-  manifest: PointManifest,
-  creator: PointOwner,
-  target: Cluster,
-): PvcDataSources {
+export function pvcDataSources(manifest: PointManifest, creator: PointOwner, target: Cluster) {
   const { name: point, volumes = [] } = manifest;
   const byClaim = new Map(volumes.map((volume) => [volume.claim, volume]));
   const [cleanOnce, listOnce] = [readsOnce<void>(), readsOnce<readonly KubeObject[]>()];
   return {
-    filled: (key, claim) => {
+    /** Returns the PVC to create. It is unchanged if the recovery point has no snapshot of it. */
+    filled: (key: string, claim: KubeObject): KubeObject => {
       const volume = byClaim.get(key);
       return volume?.snapshot === undefined
         ? claim
         : withSnapshotSource(claim, restoredName(manifest, target.name, claim.metadata), volume);
     },
-    provide: async (key, signal) => {
+    /** Imports the PVC's snapshot. Idempotent. @returns a name conflict, if any. @throws KubeError */
+    provide: async (key: string, signal: AbortSignal): Promise<NameConflict | undefined> => {
       const volume = byClaim.get(key);
       const { namespace, name } = parseRefKey(key) ?? {};
       if (volume?.snapshot === undefined || namespace === undefined || name === undefined) return undefined;

@@ -57,14 +57,7 @@ export function methodOf(volume: PointVolume | undefined): ReplicationMethod | u
 }
 
 /** Every method, each with its share of the items. */
-export const byMethod = <Item>(
-  items: readonly Item[],
-  nameOf: (item: Item) => MethodName | undefined,
-): readonly {
-  readonly name: MethodName;
-  readonly method: ReplicationMethod;
-  readonly items: readonly Item[];
-}[] =>
+export const byMethod = <Item>(items: readonly Item[], nameOf: (item: Item) => MethodName | undefined) =>
   METHOD_NAMES.map((name) => ({
     name,
     method: METHODS[name],

@@ -24,6 +24,7 @@ import type { Attachment } from '../../../system/kube/cluster.ts';
 import { getOne } from '../../../system/kube/requests.ts';
 import { PODS } from '../../../system/kube/resource-types.ts';
 import { FINISHED, linkAbort, onAbort, withinDeadline } from '../../../system/runtime/deadline.ts';
+import { deferred } from '../../../system/runtime/disposal.ts';
 import { describeError } from '../../../system/runtime/log.ts';
 import { CSI_DRIVER } from '../kinds.ts';
 import { capacityOf } from '../region-capacity.ts';
@@ -171,19 +172,16 @@ export class WaitingMover implements WaitingPod {
   async #untilStarted(created: KubeObject): Promise<KubeObject | undefined> {
     const [{ clock }, { signal }] = [this.#access.mover, this.#ending];
     const [watch, since] = [new PodWatch(this.#access.region, clock), clock.tick()];
-    try {
-      for (let seen = created; ;) {
-        const age = between(since, clock.tick());
-        await watch.pause(seen, { age, limit: REPORT_EVERY }, signal);
-        const pod = await this.#read(created, signal);
-        if (pod === undefined) return undefined;
-        const state = podState(pod);
-        if (state.kind !== 'starting' || state.detail !== undefined || age > this.#duty.startTimeout)
-          return pod;
-        seen = pod;
-      }
-    } finally {
-      watch.close();
+    using _ = deferred(() => watch.close());
+    for (let seen = created; ;) {
+      const age = between(since, clock.tick());
+      await watch.pause(seen, { age, limit: REPORT_EVERY }, signal);
+      const pod = await this.#read(created, signal);
+      if (pod === undefined) return undefined;
+      const state = podState(pod);
+      if (state.kind !== 'starting' || state.detail !== undefined || age > this.#duty.startTimeout)
+        return pod;
+      seen = pod;
     }
   }
 

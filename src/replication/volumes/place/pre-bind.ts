@@ -10,13 +10,12 @@ import { requestedBytes } from '../../../domain/data/mover/staging-size.ts';
 import { withoutInitAnnotations } from '../../../domain/data/volumes/init-annotations.ts';
 import { WAITED_FOR_LABEL } from '../../../domain/data/volumes/pvc-data-state.ts';
 import { INSTEAD_OF_ANNOTATION, isUsedInsteadOf } from '../../../domain/data/volumes/surviving-volume.ts';
-import { isReservedFor } from '../../../domain/data/volumes/volume-binding.ts';
 import { kindOf } from '../../../domain/objects/kinds.ts';
 import type { PointManifest, SourceVolume } from '../../../domain/objects/point-format/point.ts';
 import { storageClassOf } from '../../../domain/objects/storage-class.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { PERSISTENT_VOLUMES } from '../../../system/kube/resource-types.ts';
-import { createOrFind, type NameConflict, nameConflictWith } from '../fill/name-conflict.ts';
+import type { NameConflict } from '../fill/name-conflict.ts';
 import { type OwnerMetadata, volumeNameOf } from '../kinds.ts';
 import type { PreparedPvc } from '../methods/method.ts';
 import { volumeOfClaim } from '../persistent-volumes.ts';
@@ -101,17 +100,6 @@ export function volumeFor(
       claimRef: { apiVersion: 'v1', kind: 'PersistentVolumeClaim', namespace, name },
     },
   };
-}
-
-/** Creates the PersistentVolume. Idempotent. @returns a name conflict, if any. @throws KubeError */
-export async function provideVolume(
-  volume: KubeObject,
-  pvc: KubeObject,
-  target: Cluster,
-  signal: AbortSignal,
-): Promise<NameConflict | undefined> {
-  const existing = await createOrFind(volume, target, signal);
-  return isReservedFor(existing, pvc) ? undefined : nameConflictWith(existing, target);
 }
 
 export const blockedByExistingVolume = (

@@ -8,7 +8,7 @@ import type { KubeObject } from '../../../api/object.ts';
 import { RECOVERY_POINT_ANNOTATION, SCENARIO_LABEL, scenarioLabel } from '../../../api/ownership.ts';
 import { withoutInitAnnotations } from '../../../domain/data/volumes/init-annotations.ts';
 import { describeUnused, describeUsed } from '../../../domain/data/volumes/surviving-volume.ts';
-import { describeMissingVolume } from '../../../domain/data/volumes/volume-binding.ts';
+import { describeMissingVolume, isReservedFor } from '../../../domain/data/volumes/volume-binding.ts';
 import {
   asPopulated,
   asPrePopulated,
@@ -22,6 +22,7 @@ import { DATA_VOLUME, siblingKey } from '../../../domain/objects/kubevirt/kinds.
 import type { PointVolume } from '../../../domain/objects/point-format/point.ts';
 import { PVCS } from '../../../system/kube/resource-types.ts';
 import { normalize } from '../../objects/normalize.ts';
+import { createOrFind, nameConflictWith } from '../fill/name-conflict.ts';
 import type { OwnerMetadata } from '../kinds.ts';
 import type { PreparedPvc, ProvideContext } from '../methods/method.ts';
 import { methodOf } from '../methods/methods.ts';
@@ -30,7 +31,6 @@ import {
   asEmptyPvc,
   blockedByExistingVolume,
   boundTo,
-  provideVolume,
   reserveSurvivor,
   survivorOf,
   volumeFor,
@@ -39,21 +39,7 @@ import {
 } from './pre-bind.ts';
 import { ifCapturedIn, type PredictedBinding, predictVolumeBinding } from './predict-binding.ts';
 
-export interface PvcPreparer {
-  /**
-   * @param object the object to write, of any kind
-   * @param existing our existing object that is being updated
-   * @returns undefined if the object is neither a PVC nor a DataVolume. @throws KubeError
-   */
-  placed(
-    key: string,
-    object: KubeObject,
-    existing: KubeObject | undefined,
-    signal: AbortSignal,
-  ): Promise<PreparedPvc | undefined>;
-  /** Whether the PVC would get a volume that has survived, and so needs no copy. @throws KubeError */
-  hasSurvivor(key: string, claim: KubeObject, signal: AbortSignal): Promise<boolean>;
-}
+export type PvcPreparer = ReturnType<typeof createPvcPreparer>;
 
 export interface PvcPreparerDeps extends ProvideContext {
   readonly scenario: { readonly namespace: string; readonly name: string };
@@ -65,13 +51,24 @@ interface PvcRestore extends PvcPreparerDeps {
   readonly volume: PointVolume | undefined;
 }
 
-export function createPvcPreparer(deps: PvcPreparerDeps): PvcPreparer {
+export function createPvcPreparer(deps: PvcPreparerDeps) {
   const volumes = new Map((deps.point.manifest.volumes ?? []).map((volume) => [volume.claim, volume]));
   const pvcOf = (key: string): PvcRestore => ({ ...deps, key, volume: volumes.get(key) });
   return {
-    hasSurvivor: async (key, claim, signal) =>
+    /** Whether the PVC would get a volume that has survived, and so needs no copy. @throws KubeError */
+    hasSurvivor: async (key: string, claim: KubeObject, signal: AbortSignal): Promise<boolean> =>
       (await predictNew(pvcOf(key), claim, signal)).placement.kind === 'survived',
-    placed: async (key, object, existing, signal) => {
+    /**
+     * @param object the object to write, of any kind
+     * @param existing our existing object that is being updated
+     * @returns undefined if the object is neither a PVC nor a DataVolume. @throws KubeError
+     */
+    placed: async (
+      key: string,
+      object: KubeObject,
+      existing: KubeObject | undefined,
+      signal: AbortSignal,
+    ): Promise<PreparedPvc | undefined> => {
       if (kindOf(object) === DATA_VOLUME) {
         const disk = pvcOf(siblingKey(object, 'PersistentVolumeClaim'));
         const hasData = await hasDiskData(disk, object, existing, signal);
@@ -211,6 +208,9 @@ function withRecreatedVolume(
   const recreated = volumeFor(claim, sourceVolume, marks, existingVolumes);
   return {
     object: boundTo(claim, recreated),
-    provide: (signal) => provideVolume(recreated, claim, target, signal),
+    provide: async (signal) => {
+      const existing = await createOrFind(recreated, target, signal);
+      return isReservedFor(existing, claim) ? undefined : nameConflictWith(existing, target);
+    },
   };
 }

@@ -6,8 +6,8 @@
  */
 import { between, type Clock, minutes, type Tick } from '../../../domain/base/time.ts';
 import type { SnapshotReadability } from '../../../domain/data/volumes/strategy.ts';
-import { type LateContents, lateContents } from '../clean/late-contents.ts';
-import { createSampleSchedule, type SampleSchedule } from '../verify/sample-schedule.ts';
+import { lateContents } from '../clean/late-contents.ts';
+import { createSampleSchedule } from '../verify/sample-schedule.ts';
 
 /** Retried rarely, because the application stays frozen while a capture waits for a group. */
 const GROUP_RETRY_INTERVAL = minutes(60);
@@ -20,47 +20,43 @@ export interface RegionPair {
   readonly recovery: string;
 }
 
-export interface DriverKnowledge {
-  /** Whether to request group snapshots for a driver in a region. False for a while after one was not taken. */
-  supportsGroups(source: string, driver: string): boolean;
-  markGroupsUnsupported(source: string, driver: string): void;
-  readonly lateContents: LateContents;
-  readonly samples: SampleSchedule;
-  of(pair: RegionPair, driver: string): SnapshotReadability;
-  learn(pair: RegionPair, driver: string, found: Exclude<SnapshotReadability, { kind: 'untried' }>): void;
-  /** Whether to re-evaluate PVCs without data although nothing has changed. Returning true restarts the interval. */
-  isDue(scenario: string): boolean;
-}
+export type DriverKnowledge = ReturnType<typeof createDriverKnowledge>;
 
-export function createDriverKnowledge(clock: Pick<Clock, 'tick'>): DriverKnowledge {
+export function createDriverKnowledge(clock: Pick<Clock, 'tick'>) {
   const known = new Map<string, { readonly found: SnapshotReadability; readonly since: Tick }>();
   const keyOf = ({ source, recovery }: RegionPair, driver: string) =>
     JSON.stringify([source, recovery, driver]);
   const withoutGroups = new Map<string, Tick>();
   const lastEvaluated = new Map<string, Tick>();
   return {
-    isDue: (scenario) => {
+    /** Whether to re-evaluate PVCs without data although nothing has changed. Returning true restarts the interval. */
+    isDue: (scenario: string): boolean => {
       const [last, now] = [lastEvaluated.get(scenario), clock.tick()];
       if (last !== undefined && between(last, now) < RETEST_INTERVAL) return false;
       lastEvaluated.set(scenario, now);
       return true;
     },
-    of: (pair, driver) => {
+    of: (pair: RegionPair, driver: string): SnapshotReadability => {
       const trial = known.get(keyOf(pair, driver));
       if (trial === undefined) return { kind: 'untried' };
       const isExpired = trial.found.kind !== 'yes' && between(trial.since, clock.tick()) >= RETEST_INTERVAL;
       return isExpired ? { kind: 'untried' } : trial.found;
     },
-    learn: (pair, driver, found) => {
+    learn: (
+      pair: RegionPair,
+      driver: string,
+      found: Exclude<SnapshotReadability, { kind: 'untried' }>,
+    ): void => {
       known.set(keyOf(pair, driver), { found, since: clock.tick() });
     },
     lateContents: lateContents(clock),
     samples: createSampleSchedule(clock),
-    supportsGroups: (source, driver) => {
+    /** Whether to request group snapshots for a driver in a region. False for a while after one was not taken. */
+    supportsGroups: (source: string, driver: string): boolean => {
       const since = withoutGroups.get(JSON.stringify([source, driver]));
       return since === undefined || between(since, clock.tick()) >= GROUP_RETRY_INTERVAL;
     },
-    markGroupsUnsupported: (source, driver) => {
+    markGroupsUnsupported: (source: string, driver: string): void => {
       withoutGroups.set(JSON.stringify([source, driver]), clock.tick());
     },
   };

@@ -6,6 +6,7 @@
 import { textAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import { boundedName } from '../../../api/ownership.ts';
+import { alike } from '../../../domain/base/alike.ts';
 import { groupLabels } from '../../../domain/data/volumes/snapshots.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import {
@@ -83,11 +84,11 @@ export async function possibleGroups(
   if (classes.length === 0) return [];
   // A group member can be restored only in a cluster that serves the group snapshot API.
   if (recovery !== undefined && !(await isServedNow(recovery, GROUP_CONTENT, signal))) return [];
-  const candidates = Map.groupBy(
+  const candidates = alike(
     wanted.filter(({ driver }) => context.trials.supportsGroups(source.name, driver)),
-    ({ claim, driver }) => JSON.stringify([claim.metadata.namespace, driver]),
+    ({ claim, driver }) => [claim.metadata.namespace, driver],
   );
-  const possible = await inParallel([...candidates.values()], MAX_PARALLEL_REQUESTS, (members) =>
+  const possible = await inParallel(candidates, MAX_PARALLEL_REQUESTS, (members) =>
     possibleGroup(members, classes, context, signal),
   );
   return possible.filter((group) => group !== undefined);
@@ -98,16 +99,15 @@ export interface GroupContext extends SnapshotScope {
 }
 
 async function possibleGroup(
-  members: readonly SnapshotRequest[],
+  members: readonly [SnapshotRequest, ...SnapshotRequest[]],
   classes: readonly KubeObject[],
   { point, creator, regions: { source } }: GroupContext,
   signal: AbortSignal,
 ): Promise<RequestedGroup | undefined> {
   const [first] = members;
-  const groupClass = first && classesOf(first.driver, classes).standard;
-  const namespace = first?.claim.metadata.namespace;
-  if (first === undefined || groupClass === undefined || namespace === undefined || members.length < 2)
-    return undefined;
+  const groupClass = classesOf(first.driver, classes).standard;
+  const namespace = first.claim.metadata.namespace;
+  if (groupClass === undefined || namespace === undefined || members.length < 2) return undefined;
   const keys = new Set(members.map(({ claim }) => objectKey(claim)));
   // Use the current PVCs, because their labels may have changed since they were selected.
   const pvcs = await listOf(source, PVCS, { namespace }, signal);

@@ -5,14 +5,14 @@
  */
 
 import { objectKey } from '../../../api/object.ts';
-import { type Clock, type Millis, millis, seconds, type Tick } from '../../../domain/base/time.ts';
+import { millis, seconds } from '../../../domain/base/time.ts';
 import type { Log } from '../../../system/runtime/log.ts';
 import type { DatabaseCapture } from '../../databases/database-capture.ts';
 import { removeGroups } from '../clean/remove-snapshots.ts';
 import type { DriverKnowledge } from './driver-knowledge.ts';
 import { type RequestedGroup, readGroupSnapshots, requestGroupSnapshots } from './groups.ts';
 import { readSnapshots, requestSnapshots, type SnapshotRequest, type SnapshotScope } from './snapshots.ts';
-import { waitForSnapshots } from './wait-for-snapshots.ts';
+import { type SnapshotWait, waitForSnapshots } from './wait-for-snapshots.ts';
 
 /** The share of the timeout for groups: more than a sidecar allows one driver call, with time left for singles. */
 const GROUP_TIMEOUT_SHARE = 1 / 4;
@@ -26,12 +26,9 @@ export interface RequestedSnapshots {
   readonly singles: readonly SnapshotRequest[];
 }
 
-export interface SnapshotsRequest extends SnapshotScope {
+export interface SnapshotsRequest extends SnapshotScope, Pick<SnapshotWait, 'since' | 'timeout' | 'clock'> {
   readonly wanted: readonly SnapshotRequest[];
   readonly trials: Pick<DriverKnowledge, 'supportsGroups' | 'markGroupsUnsupported' | 'lateContents'>;
-  readonly since: Tick;
-  readonly timeout: Millis;
-  readonly clock: Pick<Clock, 'tick' | 'sleep'>;
   readonly log: Log;
   /** Those whose members are all wanted are requested. */
   readonly possibleGroups: readonly RequestedGroup[];

@@ -15,14 +15,7 @@ export const sampleKey = (
   { strategy, snapshot }: Pick<PointVolume, 'strategy' | 'snapshot'>,
 ): string => [`${namespace}/${name}`, region, strategy, snapshot?.driver].join(' ');
 
-export interface SampleSchedule {
-  /** Returns the number of successful samples, which selects the next PVC; undefined if no sample is due. */
-  due(key: string): number | undefined;
-  ended(key: string, sampled: SampleResult): void;
-  /** Returns the result in effect; undefined before the first sample. */
-  result(key: string): SampleResult | undefined;
-  forget(scenario: string): void;
-}
+export type SampleSchedule = ReturnType<typeof createSampleSchedule>;
 
 interface SampleState {
   /** The number of successful samples. */
@@ -31,15 +24,16 @@ interface SampleState {
   readonly result: SampleResult;
 }
 
-export function createSampleSchedule(clock: Pick<Clock, 'tick'>): SampleSchedule {
+export function createSampleSchedule(clock: Pick<Clock, 'tick'>) {
   const known = new Map<string, SampleState>();
   return {
-    due: (key) => {
+    /** Returns the number of successful samples, which selects the next PVC; undefined if no sample is due. */
+    due: (key: string): number | undefined => {
       const last = known.get(key);
       if (last === undefined) return 0;
       return between(last.at, clock.tick()) < INTERVAL_AFTER[last.result.kind] ? undefined : last.round;
     },
-    ended: (key, sampled) => {
+    ended: (key: string, sampled: SampleResult): void => {
       const { round, result } = known.get(key) ?? { round: 0, result: undefined };
       const keepsFailure = sampled.kind === 'unknown' && result?.kind === 'failed';
       known.set(key, {
@@ -49,8 +43,9 @@ export function createSampleSchedule(clock: Pick<Clock, 'tick'>): SampleSchedule
         result: keepsFailure ? result : sampled,
       });
     },
-    result: (key) => known.get(key)?.result,
-    forget: (scenario) => {
+    /** Returns the result in effect; undefined before the first sample. */
+    result: (key: string): SampleResult | undefined => known.get(key)?.result,
+    forget: (scenario: string): void => {
       for (const key of known.keys()) if (key.split(' ')[0] === scenario) known.delete(key);
     },
   };

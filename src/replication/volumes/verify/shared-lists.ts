@@ -15,10 +15,7 @@ const CACHE_TTL = millis(400);
 
 type Options = Parameters<typeof listOf>[2];
 
-export interface SharedLists {
-  /** Lists objects by `namespace/name` or name, slightly stale; none if the kind is not served. @throws KubeError */
-  list(kind: KindName, options: Options, signal: AbortSignal): Promise<ReadonlyMap<string, KubeObject>>;
-}
+export type SharedLists = ReturnType<typeof sharedLists>;
 
 export interface VerificationTarget {
   readonly target: Cluster;
@@ -26,10 +23,15 @@ export interface VerificationTarget {
   readonly lists: SharedLists;
 }
 
-export function sharedLists(cluster: Cluster, clock: Pick<Clock, 'tick'>): SharedLists {
+export function sharedLists(cluster: Cluster, clock: Pick<Clock, 'tick'>) {
   const share = sharedReads<ReadonlyMap<string, KubeObject>>(clock);
   return {
-    list: (kind, options, signal) => {
+    /** Lists objects by `namespace/name` or name, slightly stale; none if the kind is not served. @throws KubeError */
+    list: (
+      kind: KindName,
+      options: Options,
+      signal: AbortSignal,
+    ): Promise<ReadonlyMap<string, KubeObject>> => {
       const id = JSON.stringify([kind.group, kind.kind, options]);
       return share(id, CACHE_TTL, signal, async (detached) => {
         const objects = await listOf(cluster, kind, options, detached);

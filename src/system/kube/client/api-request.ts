@@ -3,7 +3,7 @@ import type { Dispatcher } from 'undici';
 import { FIELD_MANAGER } from '../../../api/ownership.ts';
 import type { Millis } from '../../../domain/base/time.ts';
 import { orAborted } from '../../runtime/deadline.ts';
-import type { Releasing } from '../cluster.ts';
+import type { RawOptions, Releasing } from '../cluster.ts';
 import type { Authenticated, HttpRequest, HttpResponse } from './connection-pool.ts';
 import type { Connection, RequestHeaders } from './kubeconfig.ts';
 import type { CallContext } from './status-error.ts';
@@ -11,7 +11,7 @@ import type { CallContext } from './status-error.ts';
 /** Whether a request may be resent when it is unknown if the server processed it. */
 export type Repeatable = 'repeatable' | 'once';
 
-export interface ApiRequest extends Releasing {
+export interface ApiRequest extends Releasing, RawOptions {
   /** For messages and metrics: `get`, `list`, `apply`… */
   readonly verb: string;
   readonly method: Dispatcher.HttpMethod;
@@ -26,12 +26,6 @@ export interface ApiRequest extends Releasing {
   /** Additional headers, with lowercase names. Authentication headers override them. */
   readonly headers?: Readonly<Record<string, string>>;
   readonly repeat: Repeatable;
-  /** The maximum number of attempts while the server is unreachable. @default 3 */
-  readonly attempts?: number | undefined;
-  /** Also repeats the request after status 500, until its deadline. */
-  readonly retriesServerError?: boolean;
-  /** Does not wait for a free connection behind other calls. */
-  readonly isUrgent?: boolean | undefined;
   /** It only reads, and is sent without waiting for the identity check. */
   readonly isUnchecked?: boolean;
   /** Defaults to the transport's call or list deadline. */

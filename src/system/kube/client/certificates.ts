@@ -48,9 +48,8 @@ export function validityProblem(validity: Validity, now: Instant): string | unde
 }
 
 function bytesOf(file: string | undefined, data: string | undefined): Buffer | undefined {
-  if (file !== undefined && file !== '') return readFileSync(file);
-  if (data !== undefined && data !== '') return Buffer.from(data, 'base64');
-  return undefined;
+  if (file) return readFileSync(file);
+  return data ? Buffer.from(data, 'base64') : undefined;
 }
 
 function readCertificate(pem: Buffer): X509Certificate | undefined {

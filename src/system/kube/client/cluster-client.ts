@@ -102,8 +102,7 @@ export function createCluster(connection: Connection, options: ClusterOptions): 
     name: cluster,
     server: connection.host,
     arn: connection.arn,
-    discover: (signal, how) => discovery.preferred(signal, how ?? {}),
-    typeFor: (object, signal) => discovery.typeFor(object, signal),
+    ...discovery,
     get: async (type, key, signal, { isUrgent } = {}) => {
       const request = { ...requestFor('get', 'GET', type, key), isUrgent };
       const response = await transport.call(request, signal);

@@ -5,7 +5,7 @@
  */
 import { arrayAt, type Fields, textAt, textsAt } from '../../../api/fields.ts';
 import { groupOf } from '../../../api/object.ts';
-import type { DiscoverOptions, FailedApi, ResourceType } from '../cluster.ts';
+import type { Cluster, FailedApi, ResourceType } from '../cluster.ts';
 import { KubeError } from '../errors.ts';
 import { getRequest } from './api-request.ts';
 import { malformed } from './status-error.ts';
@@ -16,18 +16,7 @@ const AGGREGATED = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDisco
 
 const DISCOVERY = { verb: 'discover', kind: 'API types' };
 
-export interface TypeQuery {
-  readonly apiVersion?: string;
-  readonly group?: string;
-  readonly kind: string;
-}
-
-export interface Discovery {
-  /** The preferred version of every kind. @throws KubeError */
-  preferred(signal: AbortSignal, options: DiscoverOptions): Promise<readonly ResourceType[]>;
-  /** @throws KubeError */
-  typeFor(query: TypeQuery, signal: AbortSignal): Promise<ResourceType | undefined>;
-}
+type TypeQuery = Parameters<Cluster['typeFor']>[0];
 
 /** What one discovery found. */
 interface Discovered {
@@ -35,14 +24,14 @@ interface Discovered {
   readonly failed: readonly FailedApi[];
 }
 
-export function createDiscovery(transport: Transport): Discovery {
+export function createDiscovery(transport: Transport): Pick<Cluster, 'discover' | 'typeFor'> {
   let cached: Discovered | undefined;
   const refresh = async (signal: AbortSignal): Promise<Discovered> => {
     cached = await discoverAll(transport, signal);
     return cached;
   };
   return {
-    preferred: async (signal, options) => {
+    discover: async (signal, options = {}) => {
       const { types, failed } =
         options.refresh === true || cached === undefined ? await refresh(signal) : cached;
       for (const api of failed) options.onFailed?.(api);

@@ -46,12 +46,10 @@ export async function exec(
     });
   } catch (error) {
     signal.throwIfAborted();
-    if (error instanceof DeadlineExceededError) {
-      // The command keeps running: the protocol cannot stop it.
-      if (isOpen) return { kind: 'timed-out', output: reader.output };
-      throw errorFromFailure(error, context);
-    }
-    throw error;
+    if (!(error instanceof DeadlineExceededError)) throw error;
+    // The command keeps running: the protocol cannot stop it.
+    if (isOpen) return { kind: 'timed-out', output: reader.output };
+    throw errorFromFailure(error, context);
   }
   if (reader.end !== undefined) return { ...reader.end, output: reader.output };
   const message = `${describeCall(context)}: the connection closed before the command finished`;
@@ -152,7 +150,8 @@ const stdinMessage = (text: string): Buffer => Buffer.concat([Buffer.of(STDIN), 
 export class ExecReader {
   #stdout: Buffer = Buffer.alloc(0);
   #stderr: Buffer = Buffer.alloc(0);
-  #end: ExecEnd | undefined;
+  /** Undefined while the program runs. */
+  end: ExecEnd | undefined;
   readonly #limit: number;
   readonly #lineLimit: number;
   readonly #onLine: ((line: string) => void) | undefined;
@@ -163,11 +162,6 @@ export class ExecReader {
     this.#lineLimit = lineLimit;
     this.#onLine = onLine;
     this.#limit = limit;
-  }
-
-  /** Undefined while the program runs. */
-  get end(): ExecEnd | undefined {
-    return this.#end;
   }
 
   /** The tail of stderr, or of stdout if stderr is empty. */
@@ -197,8 +191,8 @@ export class ExecReader {
         break;
       case STATUS:
         // Servers open every channel with an empty message.
-        if (content.length > 0) this.#end = endOf(content.toString('utf8'));
-        if (this.#end !== undefined && this.#line !== '') this.#emitLines('\n');
+        if (content.length > 0) this.end = endOf(content.toString('utf8'));
+        if (this.end !== undefined && this.#line !== '') this.#emitLines('\n');
         break;
     }
   }

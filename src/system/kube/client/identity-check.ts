@@ -17,12 +17,7 @@ const LIFETIME = seconds(2);
 
 const IDENTITY_PATH = '/api/v1/namespaces/kube-system';
 
-export interface IdentityCheck {
-  /** Resolves if `request` may be sent. @throws KubeError, also if the identity cannot be read */
-  confirm(request: ApiRequest, signal: AbortSignal): Promise<void>;
-  /** Discards the last answer, because the connections or the credentials have changed since. */
-  forget(): void;
-}
+export type IdentityCheck = ReturnType<typeof createIdentityCheck>;
 
 export interface IdentityCheckDeps {
   readonly cluster: string;
@@ -32,7 +27,7 @@ export interface IdentityCheckDeps {
   readonly call: (request: ApiRequest, signal: AbortSignal) => Promise<ApiResponse>;
 }
 
-export function createIdentityCheck({ cluster, clock, knownUid, call }: IdentityCheckDeps): IdentityCheck {
+export function createIdentityCheck({ cluster, clock, knownUid, call }: IdentityCheckDeps) {
   let last: { at: Tick; readonly uid: Promise<string> } | undefined;
   const read = async (request: ApiRequest, signal: AbortSignal): Promise<string> => {
     const response = await call(identityRequest(request), signal);
@@ -41,10 +36,12 @@ export function createIdentityCheck({ cluster, clock, knownUid, call }: Identity
     throw malformed(contextOf(cluster, request), 'the server has no kube-system namespace to identify it by');
   };
   return {
-    forget: () => {
+    /** Discards the last answer, because the connections or the credentials have changed since. */
+    forget: (): void => {
       last = undefined;
     },
-    confirm: async (request, signal) => {
+    /** Resolves if `request` may be sent. @throws KubeError, also if the identity cannot be read */
+    confirm: async (request: ApiRequest, signal: AbortSignal): Promise<void> => {
       if (request.isUnchecked === true || knownUid?.() === undefined) return;
       const shared = last !== undefined && between(last.at, clock.tick()) < LIFETIME ? last.uid : undefined;
       // The error of a shared read names another caller's object, or is its cancellation, so this caller reads again.

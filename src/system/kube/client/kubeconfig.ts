@@ -3,7 +3,7 @@
  * opens `token-file` while parsing and runs `exec` commands. A kubeconfig from a Secret must not make the operator
  * read its own files or run programs. Messages quote only field names, never values.
  */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { resolve } from 'node:path';
 import { KubeConfig } from '@kubernetes/client-node';
 import { YAMLException } from 'js-yaml';
@@ -48,8 +48,7 @@ export interface Connection {
 export type RequestHeaders = Readonly<Record<string, string | string[]>>;
 
 /** Identifies a kubeconfig without revealing its credentials. */
-export const kubeconfigDigest = (text: string): string =>
-  createHash('sha256').update(text).digest('hex').slice(0, 16);
+export const kubeconfigDigest = (text: string): string => hash('sha256', text).slice(0, 16);
 
 export const singleContextKubeconfig = (name: string, cluster: Fields, user: Fields): Fields => ({
   apiVersion: 'v1',

@@ -25,15 +25,9 @@ type Listing = ListOptions & Pick<ApiRequest, 'attempts'> & { readonly pageSize:
  * `transform` is applied to each object as it arrives, so the fields that it drops are not kept in memory.
  * @throws KubeError
  */
-export async function listAll(
-  transport: Transport,
-  type: ResourceType,
-  options: Listing,
-  signal: AbortSignal,
-): Promise<ObjectList> {
+export const listAll: typeof listOnce = (...args) =>
   // All pages share one resourceVersion. If it is compacted mid-list, only a new list is consistent.
-  return retryingOn('Gone', 1 + MAX_LIST_RESTARTS, () => listOnce(transport, type, options, signal));
-}
+  retryingOn('Gone', 1 + MAX_LIST_RESTARTS, () => listOnce(...args));
 
 async function listOnce(
   transport: Transport,

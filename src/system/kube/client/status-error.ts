@@ -74,15 +74,6 @@ export function isObjectMissing(status: number, body: string): boolean {
   return textAt(answer, 'reason') === 'NotFound' && textAt(answer, 'details', 'name') !== undefined;
 }
 
-interface ParsedStatus {
-  readonly reason: string;
-  readonly message: string;
-  /** The reason and field names only, for use when the message may quote a secret value. */
-  readonly withoutValues: string;
-  /** The names of the immutable fields that were rejected. */
-  readonly unchangeable: readonly string[];
-}
-
 /**
  * The server has no machine-readable reason for an immutable field. These are its phrases: `field is
  * immutable` (apimachinery), `may not change once set` (Service), `updates to … are forbidden`
@@ -92,17 +83,19 @@ interface ParsedStatus {
 const IMMUTABLE_FIELD =
   /immutable|\b(may not|can ?not) (be )?(chang|unset|modif|updat)|updates? to .* (is|are) forbidden|updates may not change/i;
 
-function parseStatus(body: string): ParsedStatus {
+function parseStatus(body: string) {
   const answer = parseJson(body);
   const reason = textAt(answer, 'reason') ?? '';
   const causes = arrayAt(answer, 'details', 'causes');
   const fieldsOf = (some: readonly unknown[]): readonly string[] =>
     some.map((cause) => textAt(cause, 'field')).filter((field) => field !== undefined);
   const fields = fieldsOf(causes);
+  /** The names of the immutable fields that were rejected. */
   const unchangeable = fieldsOf(
     causes.filter((cause) => IMMUTABLE_FIELD.test(textAt(cause, 'message') ?? '')),
   );
   const where = fields.length === 0 ? '' : ` (${clean(fields.join(', '))})`;
+  /** The reason and field names only, for use when the message may quote a secret value. */
   const withoutValues = `${clean(reason)}${where}`;
   return { reason, message: textAt(answer, 'message') ?? '', withoutValues, unchangeable };
 }
@@ -135,7 +128,7 @@ const UNREADABLE_OBJECT =
 /** A webhook chooses the status of its denial, and the API server answers 400 when it chose none. */
 const DENIED_BY_WEBHOOK = /^admission webhook "[^"]+" denied the request/;
 
-function codeOf(status: number, { reason, message }: ParsedStatus): KubeErrorCode {
+function codeOf(status: number, { reason, message }: ReturnType<typeof parseStatus>): KubeErrorCode {
   if (reason === 'AlreadyExists' || reason === 'Gone') return reason;
   // A 410 of a watch or of a continued list carries this reason.
   if (reason === 'Expired') return 'Gone';

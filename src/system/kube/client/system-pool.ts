@@ -17,6 +17,7 @@ import {
   type Authenticated,
   type ConnectionPool,
   CredentialsError,
+  type HttpRequest,
   type PoolKind,
   type Upgrade,
 } from './connection-pool.ts';
@@ -33,32 +34,27 @@ const CLOSE_TIMEOUT_MILLIS = 1000;
 /** A load balancer closes a connection without traffic, whatever TCP keep-alive does. kubectl has this interval. */
 const PING_MILLIS = 5000;
 
-export interface Handshake {
-  readonly url: string;
-  /** The subprotocol that the server must accept. */
-  readonly protocol: string;
-  readonly headers: RequestHeaders;
-  readonly tls: TlsMaterial;
-  /** The URL of the proxy to connect through, if any. */
-  readonly proxy: string | undefined;
-}
-
 /**
  * Opens a WebSocket to an API server with the `ws` library. undici's client is not used because it discards the
  * response to a refused handshake, which contains the reason.
+ * @param protocol the subprotocol that the server must accept
+ * @param proxy the URL of the proxy to connect through, if any
  * @param signals each of them cancels the handshake; they have no effect on the open socket
  * @returns a paused socket, so that no message is lost before the caller has added listeners and called `resume`
  * @throws the error of the connection; the reason of a signal
  */
 async function connectWebSocket(
-  { url, protocol, headers, tls, proxy }: Handshake,
+  { origin, path, headers }: HttpRequest,
+  protocol: string,
+  credentials: RequestOptions,
+  proxy: string | undefined,
   signals: readonly AbortSignal[],
 ): Promise<Upgrade> {
   for (const signal of signals) signal.throwIfAborted();
   const options = {
-    ...tlsOptions(tls),
+    ...tlsOptions(materialOf(credentials)),
     ...(proxy !== undefined && { agent: proxiedHttpsAgent(() => proxy) }),
-    headers,
+    headers: { ...headers, ...headersOf(credentials) },
     maxPayload: MAX_MESSAGE_BYTES,
     closeTimeout: CLOSE_TIMEOUT_MILLIS,
     perMessageDeflate: false,
@@ -66,7 +62,7 @@ async function connectWebSocket(
     skipUTF8Validation: true,
     finishRequest: sendWithConnectTimeout,
   };
-  const socket = new WebSocket(url, protocol, options);
+  const socket = new WebSocket(`${origin}${path}`, protocol, options);
   const handshake = new Promise<Upgrade>((resolve, reject) => {
     let isUpgraded = false;
     socket.once('upgrade', () => {
@@ -152,17 +148,10 @@ export function createConnectionPool(
       agents.set(use, { agent, material });
       return through(agent, options);
     },
-    webSocket: async ({ origin, path, headers, signal }, protocol) => {
+    webSocket: async (request, protocol) => {
       const options = await credentials();
       closed.signal.throwIfAborted();
-      const handshake = {
-        url: `${origin}${path}`,
-        protocol,
-        headers: { ...headers, ...headersOf(options) },
-        tls: materialOf(options),
-        proxy,
-      };
-      return connectWebSocket(handshake, [signal, closed.signal]);
+      return connectWebSocket(request, protocol, options, proxy, [request.signal, closed.signal]);
     },
     retireCalls: () => {
       const current = agents.get('calls');

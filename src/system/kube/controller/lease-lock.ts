@@ -63,15 +63,12 @@ export function leaseLock(cluster: Cluster, key: NamespacedName): LeaseLock {
       const request = create ? cluster.create(lease, signal) : cluster.replace(lease, signal, URGENT);
       const written = await orError(request, KubeError);
       if (!(written instanceof KubeError)) return observed(written);
-      if ((create ? LOST_CREATE : LOST_REPLACE).has(written.code)) return undefined;
+      // NotFound: it was deleted since it was read. On create it would mean that the namespace is missing.
+      if ((create ? ['AlreadyExists'] : ['Conflict', 'NotFound']).includes(written.code)) return undefined;
       throw written;
     },
   };
 }
-
-const LOST_CREATE: ReadonlySet<string> = new Set(['AlreadyExists']);
-/** NotFound: it was deleted since it was read. On create it would mean that the namespace is missing. */
-const LOST_REPLACE: ReadonlySet<string> = new Set(['Conflict', 'NotFound']);
 
 function leaseOf(
   record: LeaseRecord,

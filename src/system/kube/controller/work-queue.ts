@@ -22,24 +22,7 @@ export interface Taken {
   readonly waited: Millis;
 }
 
-export interface WorkQueue {
-  /** Queues a key, unless it is already queued. */
-  add(key: string): void;
-  /** Queues a key after `delay`. If the key has several delays, the one that ends first applies. */
-  addAfter(key: string, delay: Millis): void;
-  /** Makes a key ready after its backoff, which grows each time until {@link forget}. */
-  addRateLimited(key: string): void;
-  /** Ends the backoff of a key that succeeded. */
-  forget(key: string): void;
-  /** Waits for a ready key; undefined once the queue is shut down and empty. Ends with {@link done}. */
-  take(): Promise<Taken | undefined>;
-  /** Must be called for every taken key, or the key is never handed out again. */
-  done(key: string): void;
-  /** Ignores further additions. Consumers receive the remaining keys, then undefined. */
-  shutDown(): void;
-  /** Number of ready keys. */
-  depth(): number;
-}
+export type WorkQueue = ReturnType<typeof createWorkQueue>;
 
 export interface QueueOptions {
   readonly name: string;
@@ -50,7 +33,7 @@ export interface QueueOptions {
   readonly backoff?: BackoffPolicy;
 }
 
-export function createWorkQueue(options: QueueOptions): WorkQueue {
+export function createWorkQueue(options: QueueOptions) {
   const { name, clock, random, observer, backoff = RETRY_BACKOFF } = options;
   /** Ready keys in order, with the moment they became ready. */
   const ready = new Map<string, Tick>();
@@ -100,34 +83,42 @@ export function createWorkQueue(options: QueueOptions): WorkQueue {
   };
 
   return {
+    /** Queues a key, unless it is already queued. */
     add,
+    /** Queues a key after `delay`. If the key has several delays, the one that ends first applies. */
     addAfter,
-    addRateLimited: (key) => {
+    /** Makes a key ready after its backoff, which grows each time until {@link forget}. */
+    addRateLimited: (key: string): void => {
       const before = failures.get(key) ?? 0;
       failures.set(key, before + 1);
       observer.retried(name);
       addAfter(key, backoffDelay(backoff, before, random));
     },
-    forget: (key) => {
+    /** Ends the backoff of a key that succeeded. */
+    forget: (key: string): void => {
       failures.delete(key);
     },
-    take: () =>
+    /** Waits for a ready key; undefined once the queue is shut down and empty. Ends with {@link done}. */
+    take: (): Promise<Taken | undefined> =>
       new Promise((resolve) => {
         takers.push(resolve);
         dispatch();
       }),
-    done: (key) => {
+    /** Must be called for every taken key, or the key is never handed out again. */
+    done: (key: string): void => {
       processing.delete(key);
       if (!dirty.delete(key) || isShutDown) return;
       ready.set(key, clock.tick());
       dispatch();
     },
-    shutDown: () => {
+    /** Ignores further additions. Consumers receive the remaining keys, then undefined. */
+    shutDown: (): void => {
       isShutDown = true;
       for (const { cancel } of delayed.values()) cancel.abort();
       delayed.clear();
       dispatch();
     },
-    depth: () => ready.size,
+    /** Number of ready keys. */
+    depth: (): number => ready.size,
   };
 }

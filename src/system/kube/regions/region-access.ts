@@ -10,7 +10,7 @@ import type { Instant } from '../../../domain/base/time.ts';
 import { describeAbsent } from '../../../domain/executions/health/cluster-identity.ts';
 import { validityProblem } from '../client/certificates.ts';
 import { type Connection, parseKubeconfig } from '../client/kubeconfig.ts';
-import type { ClusterUnavailableReason } from '../cluster.ts';
+import type { ClusterAccess, ClusterUnavailableReason } from '../cluster.ts';
 
 /** Where a region's kubeconfig is expected. */
 export interface KubeconfigSecretRef {
@@ -20,11 +20,7 @@ export interface KubeconfigSecretRef {
   readonly key: string;
 }
 
-export interface Unavailable {
-  readonly kind: 'unavailable';
-  readonly reason: ClusterUnavailableReason;
-  readonly message: string;
-}
+export type Unavailable = Extract<ClusterAccess, { kind: 'unavailable' }>;
 
 export type KubeconfigText = { readonly kind: 'text'; readonly text: string } | Unavailable;
 export type RegionConnection = { readonly kind: 'connection'; readonly connection: Connection } | Unavailable;

@@ -48,12 +48,7 @@ export type Login = { readonly provider: RegionIdentity['provider'] } & (
   | { readonly kind: 'none'; readonly problem: string }
 );
 
-export interface RegionLogins {
-  /** Returns the same object until the login changes. Undefined if the region has no identity. */
-  of(region: string): Login | undefined;
-  /** Waits briefly for the first attempts. One slow issuer must not hold up the other regions. */
-  started(signal: AbortSignal): Promise<void>;
-}
+export type RegionLogins = ReturnType<typeof startRegionLogins>;
 
 const FIRST_TOKEN_WAIT = seconds(5);
 const ISSUE_DEADLINE = seconds(20);
@@ -69,7 +64,7 @@ interface LoginDeps {
   readonly onChange: (region: string) => void;
 }
 
-export function startRegionLogins(sources: LoginSources, deps: LoginDeps, signal: AbortSignal): RegionLogins {
+export function startRegionLogins(sources: LoginSources, deps: LoginDeps, signal: AbortSignal) {
   const logins = new Map<string, Login>();
   const firstAttempts: Promise<void>[] = [];
   for (const [region, identity] of Object.entries(sources.identities)) {
@@ -94,8 +89,10 @@ export function startRegionLogins(sources: LoginSources, deps: LoginDeps, signal
     firstAttempts.push(new Promise((resolve) => void follow(resolve).catch(stopped)));
   }
   return {
-    of: (region) => logins.get(region),
-    started: async (waiting) => {
+    /** Returns the same object until the login changes. Undefined if the region has no identity. */
+    of: (region: string): Login | undefined => logins.get(region),
+    /** Waits briefly for the first attempts. One slow issuer must not hold up the other regions. */
+    started: async (waiting: AbortSignal): Promise<void> => {
       if (firstAttempts.length > 0)
         await waitAtMost(deps.clock, FIRST_TOKEN_WAIT, Promise.all(firstAttempts), waiting);
     },

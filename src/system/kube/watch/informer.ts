@@ -9,7 +9,6 @@
 
 import type { KubeObject, ObjectRef } from '../../../api/object.ts';
 import {
-  type Clock,
   between as elapsedBetween,
   formatDuration,
   type Millis,
@@ -18,16 +17,15 @@ import {
   seconds,
   type Tick,
 } from '../../../domain/base/time.ts';
-import { type BackoffPolicy, backoffDelay, type Random, randomBetween } from '../../runtime/backoff.ts';
+import { type BackoffPolicy, backoffDelay, randomBetween } from '../../runtime/backoff.ts';
 import { linkAbort, orAborted, scopedAbort } from '../../runtime/deadline.ts';
 import { describeError, type Log } from '../../runtime/log.ts';
 import { errorFromFailure } from '../client/status-error.ts';
-import type { Transport } from '../client/transport.ts';
+import type { Transport, TransportOptions } from '../client/transport.ts';
 import { watchEvents } from '../client/watch-stream.ts';
 import { collectionPath, query, withoutManagedFields } from '../client/wire.ts';
 import type { Informer, InformerOptions, ObjectList, ResourceType } from '../cluster.ts';
 import { KubeError } from '../errors.ts';
-import type { ClientObserver } from '../observers.ts';
 import { mayBeOutdated } from '../resource-version.ts';
 import { createObjectCache, type ObjectCache } from './object-cache.ts';
 
@@ -50,12 +48,9 @@ export const DEFAULT_INFORMER_TIMING: InformerTiming = {
   healthyAfter: seconds(10),
 };
 
-interface InformerDeps {
+interface InformerDeps extends Pick<TransportOptions, 'clock' | 'random' | 'observer'> {
   readonly transport: Transport;
-  readonly clock: Clock;
-  readonly random: Random;
   readonly log: Log;
-  readonly observer: ClientObserver;
   readonly timing: InformerTiming;
   /** @param change applied to each object as it arrives */
   readonly list: (signal: AbortSignal, change: (object: KubeObject) => KubeObject) => Promise<ObjectList>;

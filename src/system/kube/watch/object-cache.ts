@@ -4,18 +4,9 @@ import { type KubeObject, type ObjectRef, refOf } from '../../../api/object.ts';
 import type { FieldValue } from '../cluster.ts';
 import { type Key, keyText } from '../controller/reconciler.ts';
 
-export interface ObjectCache {
-  get(key: Key): KubeObject | undefined;
-  /** Without `where`, the same array until something changes. */
-  list(where?: FieldValue): readonly KubeObject[];
-  set(object: KubeObject): ObjectRef;
-  /** @returns undefined if the object was not cached */
-  remove(object: KubeObject): ObjectRef | undefined;
-  /** Unchanged objects keep their identity. @returns references to all present and all removed objects */
-  replaceAll(objects: readonly KubeObject[]): readonly ObjectRef[];
-}
+export type ObjectCache = ReturnType<typeof createObjectCache>;
 
-export function createObjectCache(): ObjectCache {
+export function createObjectCache() {
   let objects = new Map<string, KubeObject>();
   let listed: readonly KubeObject[] | undefined;
   const indexes = new Map<string, Index>();
@@ -32,26 +23,29 @@ export function createObjectCache(): ObjectCache {
     if (known !== undefined) for (const index of indexes.values()) removeFrom(index, known);
   };
   return {
-    get: (key) => objects.get(keyText(key)),
-    list: (where) => {
+    get: (key: Key): KubeObject | undefined => objects.get(keyText(key)),
+    /** Without `where`, the same array until something changes. */
+    list: (where?: FieldValue): readonly KubeObject[] => {
       if (where !== undefined) return lookUp(where);
       listed ??= [...objects.values()];
       return listed;
     },
-    set: (object) => {
+    set: (object: KubeObject): ObjectRef => {
       unindex(object.metadata);
       for (const index of indexes.values()) addTo(index, object);
       objects.set(keyText(object.metadata), object);
       listed = undefined;
       return refOf(object);
     },
-    remove: (object) => {
+    /** @returns undefined if the object was not cached */
+    remove: (object: KubeObject): ObjectRef | undefined => {
       unindex(object.metadata);
       if (!objects.delete(keyText(object.metadata))) return undefined;
       listed = undefined;
       return refOf(object);
     },
-    replaceAll: (present) => {
+    /** Unchanged objects keep their identity. @returns references to all present and all removed objects */
+    replaceAll: (present: readonly KubeObject[]): readonly ObjectRef[] => {
       const before = objects;
       objects = new Map(
         present.map((object) => {

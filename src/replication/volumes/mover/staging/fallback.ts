@@ -20,7 +20,7 @@ import {
   nextFallback,
 } from '../../../../domain/data/mover/fallback.ts';
 import { needsOnlyComparison } from '../../../../domain/data/mover/fill-journal.ts';
-import { heldContent, lastGoodPointIn, type VolumeGuard } from '../../../../domain/data/mover/set-aside.ts';
+import { heldContent, lastGoodPointIn } from '../../../../domain/data/mover/set-aside.ts';
 import {
   evidenceOf,
   namesOfContent,
@@ -32,17 +32,14 @@ import { getOne, patchOne } from '../../../../system/kube/requests.ts';
 import { PVCS } from '../../../../system/kube/resource-types.ts';
 import type { HandOverState } from '../../../volume-requests.ts';
 import { ASIDE_LABEL, selectorOf } from '../../kinds.ts';
-import type { EarlierVolumes } from '../../methods/method.ts';
+import type { EarlierVolumes, ProvideContext } from '../../methods/method.ts';
 import { advance, type Outcome, withStagingLock } from './advance.ts';
 import { goalOf, handOversIn, stagedClaims, stagingSelector, withChosenVolume } from './staging.ts';
 import type { Staging } from './staging-request.ts';
 
 const ANNOTATION = 'antipode.dev/fallback';
 
-interface FallbackContext {
-  readonly earlier?: EarlierVolumes | undefined;
-  readonly guard?: VolumeGuard | undefined;
-}
+type FallbackContext = Pick<ProvideContext, 'earlier' | 'guard'>;
 
 type Member = Staging & Omit<DatabaseVolume, 'current'>;
 
