@@ -5,6 +5,7 @@ test.for([
   'Load(<data/0a1b2c3d4e>, 0, 0) returned error, retrying after 1s: dial tcp 127.0.0.1:9000: connect: connection refused',
   'Load(<data/0a1b2c3d4e>, 0, 0) failed: Access Denied.',
   'Load(<snapshot/0a1b2c3d4e>, 0, 0) failed: The specified key does not exist.',
+  'Load(<data/0a1b2c3d4e>, 0, 0) failed: The Access Key Id you provided does not exist in our records.',
   'lstat /mover/volume/data/1: no such file or directory',
 ])('an outage or a concurrent deletion is not damage: %s', (error) => {
   expect(damageIn(error)).toBeUndefined();

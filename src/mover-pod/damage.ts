@@ -5,7 +5,8 @@ const LOST =
   /config or key \w+ is damaged|invalid data in config file, too short|invalid key file, data too short/;
 const DAMAGED: readonly RegExp[] = [
   /pack \w+: (does not exist|unexpected file size)/,
-  /<data\/\w+>.*(does not exist|doesn't exist|no such file|BlobNotFound|too short|InvalidRange|not satisfiable)/s,
+  // Of an expired session, S3 says that "the access key ID you provided does not exist".
+  /<data\/\w+>.*((?<!provided )does not exist|doesn't exist|no such file|BlobNotFound|too short|InvalidRange|not satisfiable)/s,
   /ciphertext verification failed|nonce is invalid|invalid data returned|unexpected pack id/,
   /not found in (the )?(repository|index)|[Uu]nknown blob|is not known; the repository/,
   /packs from index missing|Data seems to be missing/,

@@ -106,7 +106,7 @@ export const mover = z.object({
   credentialsSecret: objectName
     .optional()
     .describe(
-      "Secret in the operator's namespace with the store credentials for mover Pods, which need only the folder `antipode/volumes/`. Default: the credentials of the store.",
+      "Secret in the operator's namespace with the store credentials for mover Pods, which need only the folder `antipode/volumes/`. Default: temporary credentials, or else those of the store.",
     ),
   fullReadOnMove: optionalBoolean.describe(
     'A Switchover or Failback reads every file, where possible before it stops the application. With false it trusts timestamps, which shortens the downtime for large volumes. For block copies it then trusts changed block tracking. Default: true.',

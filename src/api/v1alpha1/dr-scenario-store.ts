@@ -87,7 +87,7 @@ export const s3 = z.object({
         ),
     })
     .optional()
-    .describe('Makes recovery points immutable. The bucket must have Object Lock enabled.'),
+    .describe('Makes recovery points immutable. Default: for 72h, if the bucket has Object Lock.'),
 });
 export type S3StoreSpec = z.infer<typeof s3>;
 export type ObjectLockSpec = NonNullable<S3StoreSpec['objectLock']>;

@@ -67,10 +67,10 @@ export function setUp(
   );
   return [
     keyAction(key, plan.operator, run),
-    ...[bucket ?? []].flat().map(({ spec, newSecrets }) => ({
+    ...[bucket ?? []].flat().map(({ spec, newSecrets, details = [] }) => ({
       site,
       text: `use the bucket ${bucketUrl(spec)}`,
-      details: newSecrets.map((secret) => `write ${describe(secret)}`),
+      details: [...newSecrets.map((secret) => `write ${describe(secret)}`), ...details],
       perform: async () => {
         for (const secret of newSecrets) await writeSecret(secret, site.cluster, run.signal);
       },

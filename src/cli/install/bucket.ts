@@ -30,6 +30,8 @@ export interface Bucket {
   /** Its manifest. */
   readonly newestPoint?: { readonly name: string; readonly file: Uint8Array } | undefined;
   readonly warnings: readonly string[];
+  /** For the plan. */
+  readonly details?: readonly string[];
 }
 
 /** Changes fields that all kinds of bucket have. @throws InstallError */

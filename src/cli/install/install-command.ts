@@ -9,6 +9,7 @@ import { done, type Outcome, problem } from '../output/outcome.ts';
 import { type Action, type ActionList, confirmAndPerform } from './actions.ts';
 import { imageChecks, releaseAction, setUp } from './apply.ts';
 import { checkBucket } from './bucket.ts';
+import { withSafety } from './bucket-safety.ts';
 import { type InstallOptions, type ReleaseOptions, withInstallOptions } from './options.ts';
 import { planOwner } from './owner.ts';
 import { givenValues, hasMover, makePlan, type Plan, planRegionRelease } from './plan.ts';
@@ -62,7 +63,8 @@ async function installActions(plan: Plan, options: InstallOptions, run: Run): Pr
   await checkOwnership(plan, run);
   const owners = await planOwners(plan, options, run);
   const secrets = { objective: operator.site.cluster, namespace: operator.namespace };
-  const bucket = plan.store && (await checkBucket(plan.store, secrets, options, run));
+  const checked = plan.store && (await checkBucket(plan.store, secrets, options, run));
+  const bucket = checked && (await withSafety(checked, run.signal));
   const key = await planKey(plan, bucket, options, run);
   const skipped = whyNoVolumeCheck(plan, options);
   const classes = skipped === undefined ? await chooseClasses(plan, options, run.signal) : undefined;

@@ -12,7 +12,7 @@ import {
 import { isBucket } from '../../domain/objects/point-format/store-url.ts';
 import { PointDamagedError } from '../../replication/engine.ts';
 import type { ScenarioName } from '../../replication/scenario.ts';
-import type { SecretReader } from '../../system/store/secrets.ts';
+import { type SecretReader, USER_CREDENTIALS } from '../../system/store/secrets.ts';
 import { type Store, StoreError } from '../../system/store/store.ts';
 import { createNoKey, createStores } from '../../system/store/stores.ts';
 import type { CliContext } from '../context.ts';
@@ -35,8 +35,6 @@ export interface OpenStore {
   readonly secrets: SecretReader;
 }
 
-/** The name under which `secrets` returns the user's credentials. */
-export const USER_CREDENTIALS = 'command-line';
 const CA = 'command-line-ca';
 const FORMS = 's3://BUCKET/PREFIX, az://ACCOUNT/CONTAINER/PREFIX, gs://BUCKET/PREFIX or a directory';
 

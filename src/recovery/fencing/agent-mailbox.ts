@@ -20,7 +20,7 @@ import type { Random } from '../../system/runtime/backoff.ts';
 import { emptyIfOversized } from '../../system/store/limits.ts';
 import type { Store } from '../../system/store/store.ts';
 
-const AGENTS = 'antipode/agents/';
+export const AGENTS = 'antipode/agents/';
 
 /** The agent's credentials allow nothing else. */
 export const agentScope = (cluster: string) =>

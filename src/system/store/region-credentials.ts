@@ -4,7 +4,7 @@ import type { Instant } from '../../domain/base/time.ts';
 import { type AwsCredentials, readSettings, type SecretReader } from './secrets.ts';
 import type { IssueRequest, Store } from './store.ts';
 
-export interface CredentialsSource {
+interface CredentialsSource {
   readonly store: Store;
   readonly s3: S3StoreSpec;
   readonly secrets: SecretReader;
@@ -12,27 +12,17 @@ export interface CredentialsSource {
   readonly secondKey?: string | undefined;
 }
 
-export interface RegionCredentials {
-  /** Undefined: the Pod uses its own workload identity. */
-  readonly credentials: AwsCredentials | undefined;
-  /** Set if they are temporary. */
-  readonly expiresAt?: Instant;
-}
-
 /**
  * The second key if there is one, or else temporary credentials. Only a store that has never issued any gives its own key.
- * @throws StoreError, KubeError
+ * @returns no credentials for a workload identity. @throws StoreError, KubeError
  */
 export async function regionCredentials(
   { store, s3, secrets, secondKey }: CredentialsSource,
   request: IssueRequest,
   signal: AbortSignal,
-): Promise<RegionCredentials> {
+): Promise<{ readonly credentials: AwsCredentials | undefined; readonly expiresAt?: Instant }> {
   const issued = secondKey === undefined ? await store.issue?.(request, signal) : undefined;
   if (typeof issued === 'object') return issued;
-  const field = secondKey && 'volumes.mover.credentialsSecret';
-  const credentialsSecret = secondKey ?? s3.credentialsSecret;
-  return {
-    credentials: (await readSettings({ ...s3, credentialsSecret }, secrets, signal, field)).credentials,
-  };
+  const spec = { ...s3, credentialsSecret: secondKey ?? s3.credentialsSecret };
+  return readSettings(spec, secrets, signal, secondKey && 'volumes.mover.credentialsSecret');
 }

@@ -288,8 +288,7 @@ function serverMessage(error: Error): string | undefined {
 }
 
 /** The name, status and message of an SDK or network error. */
-export function detailOf(error: unknown): string {
-  if (!(error instanceof Error)) return 'unknown error';
+export function detailOf(error: Error): string {
   const [status, message] = [statusOf(error), serverMessage(error)];
   const name = textAt(error, 'code') ?? error.name;
   return `${name}${status === undefined ? '' : `, HTTP ${status}`}${message === undefined ? '' : `: "${message}"`}`;

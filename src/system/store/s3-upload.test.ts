@@ -90,7 +90,17 @@ test('a bucket with a default retention takes bodies whole, at a limited rate, u
   expect(await store.create('c', body, signal)).toBe(true);
   await store.put('d', new Uint8Array(PART_SIZE + 1), signal);
 
-  expect(requests).toEqual(['PUT', 'PUT', 'GET', 'PUT', 'POST', 'PUT 1 u1', 'PUT 2 u1', 'POST u1']);
+  expect(requests).toEqual([
+    'PUT',
+    'PUT',
+    'GET',
+    'PUT',
+    'POST',
+    'PUT 1 u1',
+    'PUT 2 u1',
+    'PUT 3 u1',
+    'POST u1',
+  ]);
 });
 
 test('a version is locked on a server that requires Content-MD5', async () => {

@@ -13,12 +13,10 @@ import { contentMd5 } from './content-md5.ts';
 import { type RateLimiter, rateLimitedBody } from './rate-limit.ts';
 import { isNamed, sdkErrorOf } from './s3-errors.ts';
 
-/** S3 takes at most 10,000 parts, each but the last of 5 MiB or more. */
-const MAX_PARTS = 10_000;
 /** Larger bodies use a multipart upload, so that a failure repeats only one part. */
 export const PART_SIZE = 16 * 1024 * 1024;
 
-/** The part size of a stream. Each upload in progress holds one part in memory. */
+/** S3 takes 10,000 parts of 5 MiB or more. Each upload in progress holds one part in memory. */
 export const STREAM_PART_SIZE = 8 * 1024 * 1024;
 
 export type Target = Pick<
@@ -45,9 +43,7 @@ export interface Upload {
   readonly limiter?: RateLimiter | undefined;
 }
 
-interface PartedUpload extends Omit<Upload, 'body'> {
-  readonly parts: AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
-}
+type Chunks = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
 
 /** Every attempt gets a new body, because a stream can be read only once. */
 function bodyOf(body: Uint8Array, limiter: RateLimiter | undefined, signal: AbortSignal) {
@@ -62,31 +58,18 @@ export async function upload(
   deps: UploadDeps,
   signal: AbortSignal,
 ): Promise<void> {
-  if (body.byteLength > PART_SIZE)
-    return uploadParts({ target, parts: partsOfBody(body), limiter }, deps, signal);
+  if (body.byteLength > PART_SIZE) return uploadStream({ target, chunks: [body], limiter }, deps, signal);
   const whole = { ...target, ...contentMd5(body) };
   await deps.requestWith(signal)((s3, options) =>
     s3.putObject({ ...whole, ...bodyOf(body, limiter, signal) }, options),
   );
 }
 
-/** @throws what the requests or `chunks` throw; the key is then unchanged */
-export const uploadStream = (
-  { chunks, ...rest }: Omit<Upload, 'body'> & { readonly chunks: AsyncIterable<Uint8Array> },
-  deps: UploadDeps,
-  signal: AbortSignal,
-): Promise<void> => uploadParts({ ...rest, parts: partsOfStream(chunks) }, deps, signal);
-
-function* partsOfBody(body: Uint8Array): Generator<Uint8Array> {
-  const size = Math.max(PART_SIZE, Math.ceil(body.byteLength / MAX_PARTS));
-  for (let offset = 0; offset < body.byteLength; offset += size) yield body.subarray(offset, offset + size);
-}
-
 /**
  * Yields at least one part. All but the last have the same size, which some servers require. They share one buffer,
  * so a part is valid only until the next one is requested.
  */
-async function* partsOfStream(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+async function* partsOfStream(chunks: Chunks): AsyncGenerator<Uint8Array> {
   const part = Buffer.alloc(STREAM_PART_SIZE);
   let filled = 0;
   for await (const chunk of chunks) {
@@ -104,8 +87,9 @@ async function* partsOfStream(chunks: AsyncIterable<Uint8Array>): AsyncGenerator
   yield part.subarray(0, filled);
 }
 
-async function uploadParts(
-  { target, parts, limiter }: PartedUpload,
+/** @throws what the requests or `chunks` throw; the key is then unchanged */
+export async function uploadStream(
+  { target, chunks, limiter }: Omit<Upload, 'body'> & { readonly chunks: Chunks },
   deps: UploadDeps,
   signal: AbortSignal,
 ): Promise<void> {
@@ -119,7 +103,7 @@ async function uploadParts(
   let isSent = false;
   try {
     const Parts: CompletedPart[] = [];
-    for await (const part of parts) {
+    for await (const part of partsOfStream(chunks)) {
       sent.update(part);
       const numbered = { ...uploadRef, PartNumber: Parts.length + 1, ...contentMd5(part) };
       const { ETag } = await request((s3, options) =>

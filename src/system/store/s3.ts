@@ -38,6 +38,7 @@ import {
 import {
   checkKey,
   checkPrefix,
+  type History,
   isSegment,
   type Store,
   StoreError,
@@ -209,6 +210,7 @@ export function s3Store(spec: S3StoreSpec, deps: S3Deps): Store {
       return (await unlessMissing(copied)) !== undefined;
     },
     versions: s3Versions({ bucket, folder, targetOf, requestWith }),
+    history: (signal) => historyOf(bucket, requestWith(signal)),
     serverEncryption: async (key, signal) =>
       (await requestWith(signal)((s3, options) => s3.headObject(objectOf(key), options)))
         .ServerSideEncryption,
@@ -294,6 +296,23 @@ export interface Bucket {
 }
 
 const MODES = { Compliance: 'COMPLIANCE', Governance: 'GOVERNANCE' } as const;
+
+async function historyOf(Bucket: string, request: Request): Promise<History> {
+  // Servers report a missing or unsupported configuration with many different statuses.
+  const unlessRefused = (error: unknown) => {
+    const cause = sdkErrorOf(error);
+    return statusOf(cause) === undefined || isTransientS3Error(cause) ? Promise.reject(error) : undefined;
+  };
+  const [lock, versioning] = await Promise.all([
+    request((s3, options) => s3.getObjectLockConfiguration({ Bucket }, options)).catch(unlessRefused),
+    request((s3, options) => s3.getBucketVersioning({ Bucket }, options)).catch(unlessRefused),
+  ]);
+  const { ObjectLockEnabled, Rule } = lock?.ObjectLockConfiguration ?? {};
+  const lockMode = Rule?.DefaultRetention?.Mode === MODES.Governance ? 'Governance' : 'Compliance';
+  return ObjectLockEnabled === 'Enabled'
+    ? { hasVersions: true, lockMode }
+    : { hasVersions: versioning && versioning.Status === 'Enabled', lockMode: undefined };
+}
 
 const ULID_DIGITS = '0123456789ABCDEFGHJKMNPQRSTVWXYZ';
 

@@ -9,6 +9,9 @@ import { StoreError } from './store.ts';
 /** Reads the data (base64) of a Secret in the operator's namespace; undefined when there is no such Secret. */
 export type SecretReader = (name: string, signal: AbortSignal) => Promise<Fields | undefined>;
 
+/** The name under which the CLI's reader returns the user's credentials. */
+export const USER_CREDENTIALS = 'command-line';
+
 /** @param field the field below `spec.replication` that names the Secret. @throws StoreError, KubeError */
 export async function readSecret(field: string, name: string, secrets: SecretReader, signal: AbortSignal) {
   const data = await secrets(name, signal);

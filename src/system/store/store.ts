@@ -69,8 +69,17 @@ export interface Store {
   readonly versions?: Versions;
   /** The algorithm with which an S3 server reports that it has encrypted an object, if any. @throws StoreError */
   readonly serverEncryption?: (key: string, signal: AbortSignal) => Promise<string | undefined>;
+  /** Absent unless the store is an S3 bucket. @throws StoreError */
+  readonly history?: (signal: AbortSignal) => Promise<History>;
   /** Absent unless the store is an S3 bucket with a key in a Secret. Call it through region-credentials.ts. */
   readonly issue?: Issue;
+}
+
+/** What a bucket keeps of an overwritten object. A fact that the credentials may not read is undefined. */
+export interface History {
+  readonly hasVersions: boolean | undefined;
+  /** Set if it has Object Lock: the mode of its default retention, or else Compliance. */
+  readonly lockMode: ObjectLockSpec['mode'] | undefined;
 }
 
 /**

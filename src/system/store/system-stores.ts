@@ -17,10 +17,8 @@ export function storeOpener(deps: OpenerDeps): OpenStore {
   const slots = createFileSlots(deps.threads, deps.clock);
   return ({ filesystem, s3, azure, gcs }, secrets) => {
     if (s3 !== undefined) {
-      const [store, name] = [s3Store(s3, { ...deps, secrets }), s3.credentialsSecret];
-      return name === undefined
-        ? store
-        : { ...store, issue: s3Issuer(s3, name, store, { ...deps, secrets }) };
+      const store = s3Store(s3, { ...deps, secrets });
+      return s3.credentialsSecret ? { ...store, issue: s3Issuer(s3, store, { ...deps, secrets }) } : store;
     }
     if (azure !== undefined) return azureStore(azure, { ...deps, secrets });
     if (gcs !== undefined) return gcsStore(gcs, { ...deps, secrets });

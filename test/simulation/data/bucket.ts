@@ -1,6 +1,8 @@
 /** A versioned S3 bucket, and the product's `Store` on it. */
+
 import type { S3StoreSpec } from '../../../src/api/v1alpha1/dr-scenario-store.ts';
 import { instant } from '../../../src/domain/base/time.ts';
+import type { Scope } from '../../../src/domain/data/mover/bucket-policy.ts';
 import { explainS3 } from '../../../src/system/store/s3-errors.ts';
 import {
   checkKey,
@@ -57,10 +59,14 @@ export class Bucket {
   isDown = false;
   /** Uploads are rejected. Reading and deleting still work. */
   isFull = false;
+  readonly now: () => number;
   readonly records = new RecordCache();
+  /** What temporary credentials may do, by access key ID. They never expire. */
+  readonly sessions = new Map<string, Scope>();
 
   /** @param now the server's clock, in epoch milliseconds */
   constructor(now: () => number) {
+    this.now = now;
     this.objects = new VersionedObjects(now);
   }
 
@@ -173,6 +179,25 @@ export function bucketStore(bucket: Bucket, spec: S3StoreSpec, send: Send): Stor
         return new Map(bucket.keys(path).map((key) => [key.slice(folder.length), sizeOf(key)]));
       }),
     remove: (key, signal) => request('remove', key, signal, (path) => bucket.delete(path)),
+    // Like a session that the operator already has, it takes no time.
+    issue: async ({ scope, life }) => {
+      if (bucket.isDown) throw refusal('ECONNREFUSED');
+      const [accessKeyId, below] = [`session ${bucket.sessions.size}`, (start: string) => folder + start];
+      const {
+        read: [first, ...others],
+        write = [],
+        remove = [],
+      } = scope;
+      bucket.sessions.set(accessKeyId, {
+        read: [below(first), ...others.map(below)],
+        write: write.map(below),
+        remove: remove.map(below),
+      });
+      return {
+        credentials: { accessKeyId, secretAccessKey: 'secret', sessionToken: 'token' },
+        expiresAt: instant(bucket.now() + life),
+      };
+    },
     versions: {
       list: (prefix, signal) =>
         request('list', prefix, signal, (path) =>

@@ -1,6 +1,7 @@
 /** The program in a mover Pod. It runs a task in stages, which take 0.5 to 4 s together while the bucket works. */
 import { parseJson } from '../../../src/api/fields.ts';
 import { minutes } from '../../../src/domain/base/time.ts';
+import type { Scope } from '../../../src/domain/data/mover/bucket-policy.ts';
 import {
   bucketTask,
   type Connection,
@@ -39,6 +40,8 @@ export interface MoverDeps {
     startedAt: number,
     operation: MoverTask['operation'],
   ) => void;
+  /** @param scope undefined if the credentials are not limited */
+  readonly onCredentials?: (task: string, accessKeyId: string | undefined, scope: Scope | undefined) => void;
   /** Called when a waiting mover starts, gets a task or ends one. */
   readonly onWaiting?: (container: Container, isIdle: boolean, task: unknown) => void;
 }
@@ -107,8 +110,12 @@ function startTask(
     return () => undefined;
   }
   const hostname = container.environment['HOSTNAME'] ?? container.podName;
-  const connect = ({ url, password }: Connection) =>
-    new Restic(repositoryAt(bucket, url), { password, hostname, scheduler, dice });
+  const connect = ({ url, password, credentials }: Connection) => {
+    const id = credentials?.accessKeyId;
+    const scope: Scope | undefined = id === 'none' ? { read: ['nothing/'] } : bucket.sessions.get(id ?? '');
+    deps.onCredentials?.(task.operation.kind, id, scope);
+    return new Restic(repositoryAt(bucket, url, scope), { password, hostname, scheduler, dice });
+  };
   const restic = connect(task.connection);
   const [startedAt, disk] = [
     scheduler.now,

@@ -3,8 +3,10 @@
  * Each distinct file content has one pack, and so has each distinct listing of a volume. A pack can be read only
  * while an index lists it, and is not uploaded again until none does.
  */
+import type { Scope } from '../../../src/domain/data/mover/bucket-policy.ts';
 import { REPOSITORIES } from '../../../src/domain/data/mover/repository.ts';
 import { type Connection, failure, type MoverFailure } from '../../../src/domain/data/mover/task.ts';
+import { MoverError } from '../../../src/mover-pod/error.ts';
 import type { CheapKeyFor, OpenRepository } from '../../../src/replication/points/restic-format.ts';
 import { NotModelled } from '../kernel/scheduler.ts';
 import type { Bucket } from './bucket.ts';
@@ -27,12 +29,16 @@ export const packOf = ({ content, bytes }: Pick<DiskFile, 'content' | 'bytes'>):
 const isOf = <K extends Kind>(kind: K, record: StoredRecord | undefined): record is RecordOf<K> =>
   record?.kind === kind;
 
+const DENIED = failure('ResticFailed', 'Access Denied.');
+
 export class Repository {
   readonly #bucket: Bucket;
   readonly #folder: string;
+  readonly #scope: Scope | undefined;
 
-  /** @param folder its path in the bucket, without a final slash */
-  constructor(bucket: Bucket, folder: string) {
+  /** @param folder its path in the bucket, without a final slash. @param scope of a mover's credentials */
+  constructor(bucket: Bucket, folder: string, scope?: Scope) {
+    this.#scope = scope;
     this.#bucket = bucket;
     this.#folder = folder;
   }
@@ -40,6 +46,17 @@ export class Repository {
   #keyOf(kind: Kind, id: string): string {
     if (kind === 'config') return `${this.#folder}/config`;
     return `${this.#folder}/${kind}/${kind === 'data' ? `${id.slice(0, 2)}/` : ''}${id}`;
+  }
+
+  #may(action: keyof Scope, key: string): boolean {
+    return (
+      this.#scope === undefined || (this.#scope[action]?.some((start) => key.startsWith(start)) ?? false)
+    );
+  }
+
+  #permitted(action: keyof Scope, key: string): string {
+    if (this.#may(action, key)) return key;
+    throw new MoverError(DENIED);
   }
 
   ids(kind: Kind): string[] {
@@ -73,12 +90,15 @@ export class Repository {
   /** @returns its ID */
   write(record: NewRecord): string {
     const id = digestOf(record);
-    this.#bucket.objects.set(this.#keyOf(record.kind, id), new TextEncoder().encode(JSON.stringify(record)));
+    this.#bucket.objects.set(
+      this.#permitted('write', this.#keyOf(record.kind, id)),
+      new TextEncoder().encode(JSON.stringify(record)),
+    );
     return id;
   }
 
   remove(kind: Kind, id: string): void {
-    this.#bucket.objects.delete(this.#keyOf(kind, id));
+    this.#bucket.objects.delete(this.#permitted('remove', this.#keyOf(kind, id)));
   }
 
   /** The listed packs, or undefined if any index object is damaged. */
@@ -97,15 +117,17 @@ export class Repository {
     return new Set([...(this.index() ?? [])].filter((id) => this.read('data', id) !== undefined));
   }
 
-  /** Deletes all other packs, and replaces the index. */
+  /** Deletes all other packs, and replaces the index. restic's repair leaves a pack that it may not delete. */
   keepPacks(packs: ReadonlySet<string>): void {
-    for (const id of this.ids('data')) if (!packs.has(id)) this.remove('data', id);
+    for (const id of this.ids('data'))
+      if (!packs.has(id) && this.#may('remove', this.#keyOf('data', id))) this.remove('data', id);
     for (const id of this.ids('index')) this.remove('index', id);
     if (packs.size > 0) this.write({ kind: 'index', packs: [...packs] });
   }
 
   /** Why it cannot be opened, if so. */
   refusal(password: string): MoverFailure | undefined {
+    if (!this.#may('read', this.#keyOf('config', ''))) return DENIED;
     if (!this.has('config')) return failure('NoRepository', 'repository does not exist');
     if (this.damaged('keys').length > 0) return failure('RepositoryDamaged', 'key: invalid data returned');
     if (!this.all('keys').some(({ passwordDigest }) => passwordDigest === digestOf(password)))
@@ -115,10 +137,10 @@ export class Repository {
 }
 
 /** The server and the bucket's name in the URL are ignored. */
-export function repositoryAt(bucket: Bucket, url: string): Repository {
+export function repositoryAt(bucket: Bucket, url: string, scope?: Scope): Repository {
   const folder = /^s3:https?:\/\/[^/]+\/[^/]+\/(.+)$/.exec(url)?.[1];
   if (folder === undefined) throw new NotModelled(`the repository ${url}`);
-  return new Repository(bucket, folder);
+  return new Repository(bucket, folder, scope);
 }
 
 export interface StoredCopy {

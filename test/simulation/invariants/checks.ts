@@ -77,6 +77,7 @@ export const CHECKS = {
   'other-team-admitted': 'Teams stay apart',
   'other-team-named': 'Teams stay apart',
   'other-team-served': 'Teams stay apart',
+  'region-may-delete': 'Good data is kept',
   'foreign-object-changed': 'Objects keep their owner',
   'operator-overruled': 'Objects keep their owner',
   'foreign-object-imported': 'Objects keep their owner',

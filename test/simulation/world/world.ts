@@ -211,6 +211,12 @@ export class World implements Surroundings {
       dice: this.dice.fork(`mover ${name}`),
       note,
       onCopy: (...copy) => this.database.noteCopy(...copy),
+      onCredentials: (task, accessKeyId, scope) => {
+        const mayDeleteData = scope?.remove?.some((start) => !/\/(locks|index|snapshots)\/$/.test(start));
+        const isTooWide =
+          scope === undefined ? accessKeyId !== undefined : mayDeleteData === true && task !== 'Forget';
+        this.judge('region-may-delete', isTooWide && `a ${task} task in ${name} has ${accessKeyId}`);
+      },
       onWaiting: (...report) => this.waitingMovers.note(name, ...report),
     });
     const program = (container: Container): void => {

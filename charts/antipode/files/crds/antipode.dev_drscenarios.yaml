@@ -573,7 +573,7 @@ spec:
                               required:
                                 - algorithm
                             objectLock:
-                              description: Makes recovery points immutable. The bucket must have Object Lock enabled.
+                              description: 'Makes recovery points immutable. Default: for 72h, if the bucket has Object Lock.'
                               type: object
                               properties:
                                 period:
@@ -1072,7 +1072,7 @@ spec:
                               maxItems: 32
                               x-kubernetes-list-type: atomic
                             credentialsSecret:
-                              description: 'Secret in the operator''s namespace with the store credentials for mover Pods, which need only the folder `antipode/volumes/`. Default: the credentials of the store.'
+                              description: 'Secret in the operator''s namespace with the store credentials for mover Pods, which need only the folder `antipode/volumes/`. Default: temporary credentials, or else those of the store.'
                               x-kubernetes-validations:
                                 - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
                                   message: must be a name of lower-case letters, digits, '-' and '.', starting and ending with a letter or digit

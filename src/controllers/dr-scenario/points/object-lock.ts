@@ -13,7 +13,12 @@ import {
 } from '../../../domain/base/time.ts';
 import { wasVerified } from '../../../domain/data/points/point-data.ts';
 import { newestFirst } from '../../../domain/data/points/point-order.ts';
-import { type KnownLocks, type LockRequest, lockPoints } from '../../../replication/points/object-lock.ts';
+import {
+  DEFAULT_LOCK_HOURS,
+  type KnownLocks,
+  type LockRequest,
+  lockPoints,
+} from '../../../replication/points/object-lock.ts';
 import { orError } from '../../../system/runtime/deadline.ts';
 import { StoreError } from '../../../system/store/store.ts';
 import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
@@ -23,12 +28,13 @@ import type { Decision } from '../decide.ts';
 import { type Feature, VOLUME_COPY_DEADLINE } from '../feature.ts';
 import { identityOf, type ScenarioInputs } from '../inputs.ts';
 
-export interface ObjectLockRequest extends LockRequest {
+export interface ObjectLockRequest extends Omit<LockRequest, 'settings'> {
   readonly spec: DRScenarioSpec;
 }
 
 export interface ObjectLockResult {
-  readonly condition: ConditionUpdate;
+  /** Undefined if the bucket has no Object Lock, and the scenario asks for none. */
+  readonly condition: ConditionUpdate | undefined;
   readonly known: KnownLocks;
   readonly refreshAfter: Millis;
 }
@@ -37,17 +43,21 @@ type ObjectLockDeps = JobQueues & Deps<'store' | 'clock'>;
 
 const RETRY_INTERVAL = seconds(30);
 const MAX_INTERVAL = minutes(60);
+/** Each run lists all versions, so the default lock does not follow every point of a short RPO. */
+const DEFAULT_INTERVAL = minutes(15);
 
-export const objectLockFeature: Feature<typeof createObjectLocks, ConditionUpdate> = {
+export const objectLockFeature: Feature<typeof createObjectLocks, ObjectLockResult> = {
   // After a restart, the first run renews the lock on every file.
   pool: { name: 'locks', workers: 4, deadline: VOLUME_COPY_DEADLINE },
   create: createObjectLocks,
   start(job, { key, inputs, decision }) {
     const request = objectLockRequestOf(inputs, decision);
     const last = job.start(key, request);
-    return request && last?.condition;
+    return request && last;
   },
-  status(locked, { decision, recoveryPoint }) {
+  status(result, { decision, recoveryPoint }) {
+    const [locked, s3] = [result?.condition, decision.effectiveSpec?.replication.store.s3];
+    const hasNoLock = s3 === undefined || (result !== undefined && locked === undefined);
     // Only what exists can be locked.
     const damage = recoveryPoint?.damage;
     return {
@@ -55,7 +65,7 @@ export const objectLockFeature: Feature<typeof createObjectLocks, ConditionUpdat
         locked &&
           (damage === undefined ? locked : condition('Immutable', 'False', 'VolumeDataDamaged', damage)),
       ],
-      removes: decision.effectiveSpec?.replication.store.s3?.objectLock === undefined ? ['Immutable'] : [],
+      removes: hasNoLock ? ['Immutable'] : [],
     };
   },
 };
@@ -65,46 +75,56 @@ function objectLockRequestOf(
   inputs: ScenarioInputs,
   { effectiveSpec: spec }: Decision,
 ): ObjectLockRequest | undefined {
-  const settings = spec?.replication.store.s3?.objectLock;
   const points = newestFirst(
     inputs.points.offered.filter((point) => wasVerified(point) && point.store === undefined),
   );
   const [newest] = points;
-  if (spec === undefined || settings === undefined || newest === undefined) return undefined;
+  if (spec?.replication.store.s3 === undefined || newest === undefined) return undefined;
   const capturedAt = fromRfc3339(newest.capturedAt);
-  return { scenario: identityOf(inputs), spec, settings, points: points.map(({ name }) => name), capturedAt };
+  return { scenario: identityOf(inputs), spec, points: points.map(({ name }) => name), capturedAt };
 }
 
 function createObjectLocks(deps: ObjectLockDeps): BackgroundJobs<ObjectLockRequest, ObjectLockResult> {
   return createBackgroundJobs<ObjectLockRequest, ObjectLockResult>(deps, {
     cache: {
       clock: deps.clock,
-      inputKey: ({ spec, points }) => JSON.stringify([spec.replication.store, points[0]]),
+      inputKey: ({
+        spec: {
+          replication: { store },
+        },
+        points,
+      }) => JSON.stringify([store, store.s3?.objectLock && points[0]]),
       refreshAfter: ({ refreshAfter }) => refreshAfter,
     },
-    work: (request, last, signal) => lock(request, last?.known ?? new Map(), deps, signal),
+    work: (request, last, signal) => lock(request, last, deps, signal),
   });
 }
 
 async function lock(
   request: ObjectLockRequest,
-  known: KnownLocks,
+  last: ObjectLockResult | undefined,
   { store, clock }: ObjectLockDeps,
   signal: AbortSignal,
 ): Promise<ObjectLockResult | undefined> {
-  const { scenario, spec, settings, points } = request;
-  const { versions } = store(spec, scenario);
+  const { scenario, spec, points } = request;
+  const { versions, history } = store(spec, scenario);
   if (versions === undefined) return undefined;
-  const until = await orError(lockPoints(versions, request, known, clock.now(), signal), StoreError, signal);
-  if (until instanceof StoreError) {
-    const message = `recovery point ${points[0]} is not locked: ${until.message}. The bucket needs Object Lock enabled, and the operator needs s3:ListBucketVersions, s3:GetObjectRetention and s3:PutObjectRetention`;
-    return {
-      condition: condition('Immutable', 'False', 'LockFailed', message),
-      known,
-      refreshAfter: RETRY_INTERVAL,
-    };
-  }
+  const [asked, known] = [spec.replication.store.s3?.objectLock, last?.known ?? new Map()];
+  const failed = ({ message: cause }: StoreError): ObjectLockResult => {
+    const message = `recovery point ${points[0]} is not locked: ${cause}. The bucket needs Object Lock enabled, and the operator needs s3:ListBucketVersions, s3:GetObjectRetention and s3:PutObjectRetention`;
+    const refreshAfter = asked === undefined ? DEFAULT_INTERVAL : RETRY_INTERVAL;
+    return { condition: condition('Immutable', 'False', 'LockFailed', message), known, refreshAfter };
+  };
+  const found = asked || !history ? undefined : await orError(history(signal), StoreError, signal);
+  const unlocked = { condition: undefined, known, refreshAfter: DEFAULT_INTERVAL };
+  if (found instanceof StoreError) return last?.condition === undefined ? unlocked : failed(found);
+  const settings = asked ?? (found?.lockMode && { period: `${DEFAULT_LOCK_HOURS}h`, mode: found.lockMode });
+  if (settings === undefined) return { ...unlocked, refreshAfter: MAX_INTERVAL };
+  const locking = lockPoints(versions, { ...request, settings }, known, clock.now(), signal);
+  const until = await orError(locking, StoreError, signal);
+  if (until instanceof StoreError) return failed(until);
   const message = `recovery point ${points[0]}, the earlier points and their volume data are locked in ${settings.mode} mode until at least ${toRfc3339(until)}`;
-  const refreshAfter = millis(Math.min(MAX_INTERVAL, (parseDuration(settings.period) ?? 0) / 8));
+  const longest = asked === undefined ? DEFAULT_INTERVAL : MAX_INTERVAL;
+  const refreshAfter = millis(Math.min(longest, (parseDuration(settings.period) ?? 0) / 8));
   return { condition: condition('Immutable', 'True', 'PointsLocked', message), known, refreshAfter };
 }

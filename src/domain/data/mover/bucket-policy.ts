@@ -12,22 +12,13 @@ export interface Scope {
 export const isAws = ({ endpoint }: S3StoreSpec): boolean =>
   endpoint === undefined || /\.amazonaws\.com(\.cn)?(:\d+)?$/.test(endpoint);
 
-/** STS accepts no longer policy. */
+/** STS accepts 2,048 characters, so a longer policy gets a wildcard in the middle of each path. */
 const MAX_LENGTH = 2048;
+const shortened = (path: string): string => path.replace(/^(.{80}).+(.{80})$/, '$1*$2');
 
 /** No policy reaches an earlier version, so in a versioned bucket a region can hide data, but not destroy it. */
-export function bucketPolicy(spec: S3StoreSpec, scope: Scope): object {
-  const whole = policyWith((path) => path, spec, scope);
-  return JSON.stringify(whole).length <= MAX_LENGTH
-    ? whole
-    : policyWith((path) => path.replace(/^(.{80}).+(.{80})$/, '$1*$2'), spec, scope);
-}
-
-function policyWith(
-  shorten: (path: string) => string,
-  spec: S3StoreSpec,
-  { read, write = [], remove = [] }: Scope,
-): object {
+export function bucketPolicy(spec: S3StoreSpec, scope: Scope, shorten = (path: string) => path): object {
+  const { read, write = [], remove = [] } = scope;
   const { bucket, prefix, region } = spec;
   const isGovernment = region.startsWith('us-gov-');
   const partition = isGovernment ? 'aws-us-gov' : `aws${region.startsWith('cn-') ? '-cn' : ''}`;
@@ -54,5 +45,7 @@ function policyWith(
       ? [{ Effect: 'Allow', Action: ['kms:Decrypt', 'kms:GenerateDataKey'], Resource: '*' }]
       : []),
   ];
-  return { Version: '2012-10-17', Statement };
+  const policy = { Version: '2012-10-17', Statement };
+  const isFinal = JSON.stringify(policy).length <= MAX_LENGTH || shorten === shortened;
+  return isFinal ? policy : bucketPolicy(spec, scope, shortened);
 }

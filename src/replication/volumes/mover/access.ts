@@ -73,8 +73,14 @@ export interface MoverAccess {
   readonly region: Cluster;
   readonly settings: MoverSettings;
   readonly keyring: Keyring;
-  connection(repository: string): Connection;
+  /** The name of the mover's own Secret. */
+  readonly secondKey?: string | undefined;
+  /** For S3, its credentials open nothing: see credentials.ts. */
+  readonly connection: (repository: string) => Connection;
 }
+
+/** Without any, restic would look for an identity of its node. */
+const NO_KEY = { accessKeyId: 'none', secretAccessKey: 'none' };
 
 /** @returns undefined if the mover is not enabled there. @throws KubeError */
 export async function settingsIn(region: Cluster, signal: AbortSignal): Promise<MoverSettings | undefined> {
@@ -106,22 +112,24 @@ export async function moverAccess(
   if (settings === undefined) return notEnabledIn(region.name);
   const keyring = await recoveryKeys(secrets, signal);
   if (typeof keyring === 'string') return keyring;
-  const credentials = { secrets, name: volumes?.mover?.credentialsSecret };
-  const connection = await connector(bucket, keyring, credentials, signal);
-  return typeof connection === 'string' ? connection : { mover, region, settings, keyring, connection };
+  const secondKey = volumes?.mover?.credentialsSecret;
+  const connect = await connector(bucket, keyring, { secrets, name: secondKey }, signal);
+  if (typeof connect === 'string') return connect;
+  const connection = (repository: string) => ({
+    ...connect(repository),
+    ...(bucket.s3 && { credentials: NO_KEY }),
+  });
+  return { mover, region, settings, keyring, secondKey, connection };
 }
 
-interface CredentialsSource {
-  readonly secrets: SecretReader;
-  /** The mover's own Secret. Default: the store's. */
-  readonly name: string | undefined;
-}
-
-/** @returns a function that connects to a repository, or why restic cannot use the store. @throws StoreError, KubeError */
+/**
+ * `name` is the mover's own Secret. Default: the store's.
+ * @returns a function that connects to a repository, or why restic cannot use the store. @throws StoreError, KubeError
+ */
 export async function connector(
   store: StoreSpec,
   keyring: Keyring,
-  { secrets, name }: CredentialsSource,
+  { secrets, name }: { readonly secrets: SecretReader; readonly name: string | undefined },
   signal: AbortSignal,
 ): Promise<MoverAccess['connection'] | string> {
   const base = repositoryLocation(store, '');

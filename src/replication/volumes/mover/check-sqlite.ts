@@ -102,6 +102,6 @@ async function start(
     bytesPerSecond: undefined,
   };
   // The Pod parses a tenant's files and needs no bucket, so it gets no credentials.
-  await startPod({ ...access, connection: () => ({ url: '', password: '' }) }, job, signal);
+  await startPod(access, { ...job, connection: { url: '', password: '' } }, signal);
   return { kind: 'starting', message: 'starting a mover Pod to check the integrity' };
 }

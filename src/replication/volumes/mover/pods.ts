@@ -14,6 +14,7 @@ import {
 } from '../../../domain/base/time.ts';
 import { type MoverDemand, sharesOf } from '../../../domain/data/mover/admission.ts';
 import { MOVER_CONTAINER, moverPod, type PodRequest, podState } from '../../../domain/data/mover/pod.ts';
+import { useOf } from '../../../domain/data/mover/repository-use.ts';
 import {
   failure,
   type MoverProgress,
@@ -41,6 +42,7 @@ import { capacityOf, lastCapacityOf } from '../region-capacity.ts';
 import { createPod, followPod, notStarted } from '../task-pods.ts';
 import type { TransferId } from '../transfers.ts';
 import type { MoverAccess, MoverDeps } from './access.ts';
+import { connectionFor } from './credentials.ts';
 import { uniqueName } from './marks.ts';
 
 // Paces the loops that follow a mover Pod. A watch only ends their pauses early. They still read the Pod themselves,
@@ -129,6 +131,8 @@ export interface MoverJob {
   readonly pod: PodRequest;
   readonly repository: string;
   readonly operation: MoverTask['operation'];
+  /** Default: the one that the operation needs. */
+  readonly connection?: MoverTask['connection'] | undefined;
   /** For the start of the Pod, and for a copy that makes no progress. */
   readonly timeout: Millis;
   readonly bytesPerSecond: number | undefined;
@@ -156,9 +160,14 @@ async function letBind({ mover, region }: MoverAccess, name: string, signal: Abo
   }
 }
 
-export const taskOf = (access: MoverAccess, job: Omit<MoverJob, 'pod'>): MoverTask => ({
+/** @throws KubeError, StoreError */
+export const taskOf = async (
+  access: MoverAccess,
+  job: Omit<MoverJob, 'pod'>,
+  signal: AbortSignal,
+): Promise<MoverTask> => ({
   version: 2,
-  connection: access.connection(job.repository),
+  connection: job.connection ?? (await connectionFor(access, job.repository, useOf(job.operation), signal)),
   operation: job.operation,
   stallMillis: job.timeout,
   bytesPerSecond: job.bytesPerSecond,
@@ -166,9 +175,9 @@ export const taskOf = (access: MoverAccess, job: Omit<MoverJob, 'pod'>): MoverTa
   scratchBytes: parseQuantity(access.settings.cacheSize),
 });
 
-/** @throws KubeError */
-export const startPod = (access: MoverAccess, job: MoverJob, signal: AbortSignal): Promise<KubeObject> =>
-  startWithTask(access, job.pod, taskOf(access, job), signal);
+/** @throws KubeError, StoreError */
+export const startPod = async (access: MoverAccess, job: MoverJob, signal: AbortSignal) =>
+  startWithTask(access, job.pod, await taskOf(access, job, signal), signal);
 
 /** @throws KubeError */
 export async function startWithTask(

@@ -16,6 +16,7 @@ import { volumeOfClaim } from '../persistent-volumes.ts';
 import { followPod, whyNotStarted } from '../task-pods.ts';
 import { type MoverAccess, type MoverDeps, moverAccess } from './access.ts';
 import { placementOf } from './backup/placement.ts';
+import { connectionFor } from './credentials.ts';
 import { moverId, moverMarks, moverSelector, uniqueName } from './marks.ts';
 import { startPod } from './pods.ts';
 import { removeMoverObjects } from './remove.ts';
@@ -79,7 +80,7 @@ async function start(
   const inUse = { claim, volume, users, isQuiesced: false, clone: undefined, lastNode: restic.readOn?.node };
   const placement = await placementOf(inUse, region, () => undefined, signal);
   if (typeof placement === 'string') return { kind: 'failed', message: placement };
-  const name = uniqueName(mover, id);
+  const [name, toKeeper] = [uniqueName(mover, id), await connectionFor(access, keeper, 'Add', signal)];
   // The cleanup of a restore removes the objects with this purpose, however it ends.
   const { labels, annotations } = moverMarks(creator, 'staging', request.point, runKey(request));
   const marks = { labels: { ...labels, [LIVE_LABEL]: 'true' }, annotations };
@@ -89,7 +90,7 @@ async function start(
   const job = {
     pod: { ...placement, name, marks, seLinuxLevel, volume: { claim: name, readOnly: false } },
     repository: 'undo' in operation.source ? (request.keptIn ?? keeper) : restic.repository,
-    operation: { ...operation, kind: 'PutBack' as const, keeper: access.connection(keeper) },
+    operation: { ...operation, kind: 'PutBack' as const, keeper: toKeeper },
     timeout: snapshotTimeoutOf(request.volumes),
     bytesPerSecond: undefined,
   };

@@ -250,7 +250,7 @@ const reportingOf = ({ claim, access, context }: Attempt): Reporting => ({
 
 /** @returns undefined unless a waiting mover has made the attempt */
 async function runIfWaiting(request: Attempt, signal: AbortSignal): Promise<MoverResult | undefined> {
-  const { volume, repository, bytesPerSecond, clone, plan, integrity, placement, access, context } = request;
+  const { volume, repository, clone, plan, integrity, placement, access, context } = request;
   const reader = readerFor(request, { ...access, creator: context.creator });
   // A repair needs an empty cache, and a host name by which its locks are recognised.
   if (reader === undefined || clone !== undefined || plan !== undefined || integrity === 'Repair')
@@ -259,7 +259,7 @@ async function runIfWaiting(request: Attempt, signal: AbortSignal): Promise<Move
     ...(await commonFields(request, signal)),
     ...fileOperation({ ...request, readAhead: reader.ahead.get(repository)?.parent }, request.startedAt),
   };
-  const task = taskOf(access, { repository, operation, timeout: context.timeout, bytesPerSecond });
+  const task = await taskOf(access, { ...request, operation, timeout: context.timeout }, signal);
   const reporting = reportingOf(request);
   return runInReader(reader, { volume, task, guard: placement.guard, reporting }, access, signal);
 }

@@ -318,12 +318,12 @@ async function isReadingAhead(
     endedHosts: [],
   };
   const [timeout, { signal }] = [snapshotTimeoutOf(request.volumes), new AbortController()];
-  const task = taskOf(access, { repository, operation, timeout, bytesPerSecond: bandwidthShare(access) });
+  const job = { repository, operation, timeout, bytesPerSecond: bandwidthShare(access) };
   const transfer = { claim: objectKey(claim), operation: 'Backup', region: region.name } as const;
   const run = async (): Promise<void> => {
     const refusal = await whyNotWritable(repository, mover, signal);
     if (refusal !== undefined) return warn(refusal);
-    const reporting = { scenario: owner, transfer };
+    const [task, reporting] = [await taskOf(access, job, signal), { scenario: owner, transfer }];
     const result = await runInReader(reader, { volume, task, reporting, guard }, access, signal);
     if (result?.kind === 'BackedUp' && result.flushedAt !== undefined)
       read.parent = { snapshot: result.snapshot, rereadSince: result.flushedAt - MARGIN };

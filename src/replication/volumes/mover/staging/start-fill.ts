@@ -44,8 +44,9 @@ import { isRetained, storageClassNamed, volumeOfClaim } from '../../persistent-v
 import { workloadIn } from '../../place/workloads.ts';
 import { capacityOf } from '../../region-capacity.ts';
 import { type MoverAccess, moverAccess } from '../access.ts';
+import { connectionFor, connectionIfPrompt } from '../credentials.ts';
 import { moverMarks } from '../marks.ts';
-import { bandwidthShare } from '../pods.ts';
+import { bandwidthShare, type MoverJob } from '../pods.ts';
 import { asDevice, createAlias } from '../source-volumes.ts';
 import { deviceClaim } from './staged-device.ts';
 import { goalOf, stagedClaims, stagingKey, stagingSelector } from './staging.ts';
@@ -121,12 +122,13 @@ async function launch(
   const start = async (
     operation: MoverTask['operation'],
     claim: string,
-    pod: Pick<PodRequest, 'use' | 'seed'>,
+    { connection, ...pod }: Pick<PodRequest, 'use' | 'seed'> & Pick<MoverJob, 'connection'>,
   ): Promise<StagingProgress> => {
     const job = {
       pod: { name, marks, scheduling, volume: { claim, readOnly: false }, ...pod },
       repository,
       operation,
+      connection,
       timeout: snapshotTimeoutOf(staging.volumes),
       bytesPerSecond: staging.purpose === 'Refresh' ? bandwidthShare(access) : undefined,
     };
@@ -143,6 +145,16 @@ async function launch(
   const base = before[HOLDS_ANNOTATION];
   const isFirstAttempt = base === undefined && before[FILLING_ANNOTATION] === undefined;
   const evidence = evidenceBeforeFill(staged, mover.clock.now());
+  const known = {
+    reread: sliceToReread(evidence, staging.reread, bytes, mover.clock.now()),
+    fingerprint: namesOfContent(restic).includes(heldContent(staged) ?? '')
+      ? evidence.equal?.fingerprint
+      : undefined,
+  };
+  // Before the journal says that the volume is being changed, because the store may be down.
+  const connection = await (known.fingerprint !== undefined && known.reread === undefined
+    ? connectionIfPrompt(access, repository, signal)
+    : connectionFor(access, repository, 'Read', signal));
   const annotations = {
     ...beforeFill(before, goalOf(staging)),
     ...evidencePatch({
@@ -160,17 +172,11 @@ async function launch(
   if (old !== undefined)
     await createAlias(blocks === undefined ? old : asDevice(old), seedAlias, mover.clock, signal);
   const seed = old && seedName(staged);
-  const common = {
-    snapshot,
-    hasSeed: old !== undefined,
-    reread: sliceToReread(evidence, staging.reread, bytes, mover.clock.now()),
-    fingerprint: namesOfContent(restic).includes(heldContent(staged) ?? '')
-      ? evidence.equal?.fingerprint
-      : undefined,
-  };
+  const common = { snapshot, hasSeed: old !== undefined, ...known };
   if (root === undefined)
     return start({ ...common, kind: 'RestoreBlocks', bytes, held: heldSnapshots(evidence) }, target, {
       seed,
+      connection,
       use: 'Device',
     });
   const operation: RestoreOperation = {
@@ -188,7 +194,7 @@ async function launch(
     mustBeEmpty: isFirstAttempt || !hasVolume(staged),
     serverFolders: await serverFoldersOf(staged, staging, signal),
   };
-  return start(operation, target, { seed });
+  return start(operation, target, { seed, connection });
 }
 
 /** Comparing all content then takes less time than another run of restic to list the changes. */

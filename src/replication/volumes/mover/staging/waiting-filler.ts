@@ -123,7 +123,7 @@ export async function startFillTask(
   signal: AbortSignal,
 ): Promise<void> {
   const { mover, region, settings } = access;
-  const task = { ...taskOf(access, job), taskId };
+  const task = { ...(await taskOf(access, job, signal)), taskId };
   const hasRefreshed = staging.purpose === 'Refresh';
   if (waiting !== undefined) {
     // If it has ended meanwhile, the journal shows an interrupted fill, and the next step starts another.

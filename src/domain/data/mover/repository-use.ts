@@ -1,0 +1,37 @@
+/** What each task of a mover may do in its repository. Pure. */
+import { minutes } from '../../base/time.ts';
+import { REPOSITORIES } from './repository.ts';
+import type { MoverTask } from './task.ts';
+
+export type RepositoryUse = 'None' | 'Read' | 'Add' | 'Repair' | 'Prune';
+
+const USES: Record<MoverTask['operation']['kind'], RepositoryUse> = {
+  Provision: 'None',
+  CheckSqlite: 'None',
+  Restore: 'Read',
+  Compare: 'Read',
+  RestoreBlocks: 'Read',
+  Check: 'Read',
+  PutBack: 'Read',
+  Backup: 'Add',
+  BackupOverlay: 'Add',
+  BackupBlocks: 'Add',
+  Forget: 'Prune',
+};
+
+export const useOf = (operation: MoverTask['operation']): RepositoryUse =>
+  'integrity' in operation && operation.integrity === 'Repair' ? 'Repair' : USES[operation.kind];
+
+/**
+ * The folders in which a writer may delete. Only a prune, which runs where the application does not, deletes data. restic
+ * rebuilds the index from the packs, and the operator keeps copies of the snapshots before a repair.
+ */
+const REMOVABLE = { Add: ['locks/', 'index/'], Repair: ['locks/', 'index/', 'snapshots/'], Prune: [''] };
+
+/** restic cannot renew credentials. A copy or a prune is stopped after six hours, but a fill has no limit. */
+export function accessOf(repository: string, use: Exclude<RepositoryUse, 'None'>) {
+  const read = [`${REPOSITORIES}${repository}/`] as const;
+  if (use === 'Read') return { scope: { read }, life: minutes(7 * 24 * 60) };
+  const remove = REMOVABLE[use].map((name) => read[0] + name);
+  return { scope: { read, write: read, remove }, life: minutes(12 * 60) };
+}
