@@ -52,6 +52,7 @@ backup: |
   above() { case $data/ in "$1"/*) printf '%s\n' "$1" ;; esac; }
   mount=$(each "$MOUNTS" above | sort | tail -n 1)
   cd "$mount"
+  require_visible_limit
   inner=.${data#"$mount"}
   session sql
   send 'SET lock_wait_timeout = 10;'

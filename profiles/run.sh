@@ -31,6 +31,17 @@ needs_lock() { echo antipode-needs-lock >&5; }
 # offer_local_copy: in the script `paths`, requests `backup` with MODE=Local before `hold`, which runs only if that fails
 offer_local_copy() { echo antipode-local-copy >&5; }
 
+# require_visible_limit: fails unless `df` shows how much the current folder, a mount point, can take. ext4 and XFS show a
+# project's quota there, but not a user's or a group's. File servers, Btrfs and ZFS can have any quota without showing it.
+require_visible_limit() {
+  mounted=$(cat /proc/mounts | grep -F " $(pwd -P) " | tail -n 1 | cut -d ' ' -f 3,4)
+  case $mounted in
+    *usrquota* | *usrjquota* | *grpquota* | *grpjquota*) fail 'the PVC has user or group quotas, which df does not show' ;;
+    'ext4 '* | 'xfs '*) ;;
+    *) fail "the PVC is not on ext4 or XFS, so it may have a quota that df does not show" ;;
+  esac
+}
+
 # report_other_files PATHS: in the script `paths`, reports whether the PVCs have files outside these paths, apart from
 # hidden ones such as a shell's history. A folder that cannot be listed counts as such a file.
 report_other_files() (

@@ -28,7 +28,7 @@ const SCRIPTS_ENDED = "! grep -qszx 'antipod[e]' /proc/[0-9]*/cmdline";
 
 /**
  * With the file /tmp/full, `df` shows a nearly full disk. With /tmp/limit, the container is close to its memory limit.
- * The script /tmp/cp runs before each `cp`.
+ * The script /tmp/cp runs before each `cp`, and /tmp/mounts adds to the list of mounts.
  */
 const withLimits = (spec: ContainerSpec): ContainerSpec => ({
   ...spec,
@@ -42,6 +42,7 @@ const withLimits = (spec: ContainerSpec): ContainerSpec => ({
 case $1 in
   */memory.max) [ ! -e /tmp/limit ] || echo 500000000 ;;
   */memory.stat) printf '%s\\n' 'anon 250000000' 'shmem 200000000' ;;
+  /proc/mounts) /bin/cat /proc/mounts /tmp/mounts 2>/dev/null ;;
   *) exec /bin/cat "$@" ;;
 esac`,
   },
@@ -58,7 +59,7 @@ describe.each([
     site = await Site.create();
     server = await site.start(spec);
   });
-  afterEach(() => server.run('rm -f /tmp/cp /tmp/full /dev/shm/antipode-copy.*'));
+  afterEach(() => server.run('rm -f /tmp/cp /tmp/full /tmp/mounts /dev/shm/antipode-copy.*'));
   afterAll(() => site[Symbol.asyncDispose]());
 
   test('plain restic restores the rows, users, routines and other files, and the settings stay', async () => {
@@ -121,6 +122,26 @@ describe.each([
 
     expect(warningsOf(point)).toEqual([expect.stringContaining(cause)]);
     expect(point.volumes).toMatchObject([{ consistency: 'Application', pausedMillis: expect.any(Number) }]);
+  });
+
+  test.each([
+    ['nfs4 rw,vers=4.2', true],
+    ['btrfs rw,subvol=/pvc', true],
+    ['ext4 rw,quota,usrquota', true],
+    ['xfs rw,grpquota,prjquota', true],
+    ['xfs rw,noquota', false],
+    ['xfs rw,prjquota', false],
+  ])('it writes no copy where df may hide a quota: %s', async (mount, isLocked) => {
+    await server.run(`echo 'disk /data ${mount} 0 0' >/tmp/mounts`);
+    const before = await server.run('stat -c %y /data /data/db/mysql');
+
+    const point = await capture([server], { mode: 'Files', copy: noCopy });
+
+    expect(warningsOf(point).map((text) => text.includes('df does not show'))).toEqual(
+      isLocked ? [true] : [],
+    );
+    expect(point.volumes[0]?.consistency).toBe('Application');
+    expect((await server.run('stat -c %y /data /data/db/mysql')) === before).toBe(isLocked);
   });
 
   test('it is locked while it has a MyISAM table', async () => {
