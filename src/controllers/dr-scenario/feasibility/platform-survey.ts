@@ -14,8 +14,8 @@ import { kindName } from '../../../domain/objects/kinds.ts';
 import { ROUTE_KINDS } from '../../../domain/objects/routed-hostnames.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { sharedClient } from '../../../system/kube/confined-cluster.ts';
-import { KubeError } from '../../../system/kube/errors.ts';
 import { unlessCode } from '../../../system/kube/requests.ts';
+import { orAborted } from '../../../system/runtime/deadline.ts';
 import { inParallel } from '../../../system/runtime/parallel.ts';
 
 const LIFETIME = { forEachObject: millis(10), longest: minutes(2) };
@@ -67,42 +67,43 @@ export const identityOnly = ({ apiVersion, kind, metadata, spec, status }: KubeO
   status: Object.fromEntries(Object.keys(fieldsAt(status) ?? {}).map((field) => [field, true])),
 });
 
-type Result<T> = { readonly at: Tick; readonly lifetime: number } & (
-  | { readonly value: T }
-  | { readonly error: KubeError }
-);
+interface Result<T> {
+  readonly value: Promise<T>;
+  /** Unset while the lists are being read. */
+  ended?: { readonly at: Tick; readonly lifetime: number };
+}
 
+/** A caller that gives up only stops waiting, because the others share its lists. Each request has its own deadline. */
 function survey<T>(kinds: readonly string[], summarise: (objects: readonly KubeObject[]) => T) {
   const results = new WeakMap<Cluster, Result<T>>();
-  return async (cluster: Cluster, { clock, signal, isFresh }: Reading): Promise<T> => {
+  const read = async (cluster: Cluster, clock: Clock, end: (lifetime: number) => void): Promise<T> => {
     const start = clock.tick();
-    const known = isFresh === true ? undefined : results.get(sharedClient(cluster));
-    if (known !== undefined && between(known.at, start) < known.lifetime) {
-      if ('error' in known) throw known.error;
-      return known.value;
-    }
-    const objects = await listEverywhere(cluster, kinds, signal).catch((cause: unknown) => {
-      // Otherwise each scenario in turn would repeat the lists that a region is too slow for.
-      const error =
-        cause instanceof KubeError
-          ? cause
-          : new KubeError('Unreachable', `${cluster.name} did not list its objects in time`, {
-              cluster: cluster.name,
-              cause,
-            });
-      const at = clock.tick();
-      results.set(sharedClient(cluster), { error, at, lifetime: between(start, at) });
-      throw cause;
-    });
+    const objects = await listEverywhere(cluster, kinds, new AbortController().signal).catch(
+      (error: unknown) => {
+        // Otherwise each scenario in turn would repeat the lists that a region is too slow for.
+        end(between(start, clock.tick()));
+        throw error;
+      },
+    );
+    end(Math.min(objects.length * LIFETIME.forEachObject, LIFETIME.longest));
     const tests = new Set(
       objects.flatMap(({ kind, metadata }) =>
         kind === 'Namespace' && metadata.labels?.[DR_TEST_LABEL] ? metadata.name : [],
       ),
     );
-    const value = summarise(objects.filter(({ metadata }) => !tests.has(metadata.namespace ?? '')));
-    const lifetime = Math.min(objects.length * LIFETIME.forEachObject, LIFETIME.longest);
-    results.set(sharedClient(cluster), { value, at: clock.tick(), lifetime });
-    return value;
+    return summarise(objects.filter(({ metadata }) => !tests.has(metadata.namespace ?? '')));
+  };
+  return async (cluster: Cluster, { clock, signal, isFresh }: Reading): Promise<T> => {
+    signal.throwIfAborted();
+    const known = isFresh === true ? undefined : results.get(sharedClient(cluster));
+    const isStale =
+      known?.ended !== undefined && between(known.ended.at, clock.tick()) >= known.ended.lifetime;
+    if (known !== undefined && !isStale) return orAborted(known.value, signal);
+    const result: Result<T> = {
+      value: read(cluster, clock, (lifetime) => (result.ended = { at: clock.tick(), lifetime })),
+    };
+    results.set(sharedClient(cluster), result);
+    return orAborted(result.value, signal);
   };
 }
 

@@ -378,6 +378,28 @@ it('gives a region that was too slow for a survey as much time to rest', async (
   expect((await readPlatform(cluster, reading)).controllers).toHaveLength(1);
 });
 
+it("does not fail other scenarios with one caller's abort, and lists once for all", async () => {
+  const [clock, first, answered] = [manualClock(), new AbortController(), Promise.withResolvers<void>()];
+  const healthy = clusterOf(operator('mq'));
+  let surveys = 0;
+  const cluster = { ...healthy };
+  cluster.discover = async (signal) => {
+    surveys += 1;
+    await answered.promise;
+    signal.throwIfAborted();
+    return healthy.discover(signal);
+  };
+  const cancelled = readPlatform(cluster, { clock, signal: first.signal });
+  await clock.advance(seconds(5));
+
+  first.abort(new Error('cancelled'));
+  answered.resolve();
+
+  await expect(cancelled).rejects.toThrow('cancelled');
+  const { controllers } = await readPlatform(cluster, { clock, signal: new AbortController().signal });
+  expect([controllers.length, surveys]).toEqual([1, 1]);
+});
+
 it('does not take another ingress controller for that of a class', async () => {
   const proxy = (name: string) =>
     operator(name, {
