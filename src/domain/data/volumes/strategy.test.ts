@@ -137,7 +137,7 @@ describe('Auto', () => {
       const refused = chooseStrategy({ ...facts, wasCopied: true }, 'Auto', capabilities);
       expect(refused.kind).toBe('impossible');
       const message = refused.kind === 'impossible' ? refused.message : '';
-      expect(message).toContain(`${CLAIM}: the newest recovery point has its data`);
+      expect(message).toMatch(/^the newest recovery point has its data/);
       expect(message).toContain(reason);
       expect(message).toContain('or exclude the PVC in spec.replication.volumes.claims');
     },
@@ -185,7 +185,6 @@ describe('a request', () => {
       const choice = chooseStrategy(bound, request, capabilities);
       expect(choice.kind).toBe('impossible');
       const message = choice.kind === 'impossible' ? choice.message : '';
-      expect(message).toContain(CLAIM);
       expect(message).toContain(`requests ${request}`);
       expect(message).toContain(why);
     },
@@ -246,7 +245,7 @@ describe('the mover', () => {
     expect(chooseStrategy({ ...bound, ...held }, 'Mover', abilities({}, enabled)).kind).toBe('mover');
     expect(chooseStrategy({ ...hostPath, ...held }, 'Mover', abilities({}, enabled))).toEqual({
       kind: 'impossible',
-      message: expect.stringMatching(/shop\/data.*ReadWriteOncePod.*create a VolumeSnapshotClass/),
+      message: expect.stringMatching(/ReadWriteOncePod.*create a VolumeSnapshotClass/),
     });
   });
 });

@@ -109,7 +109,7 @@ export type Choice =
       /** The user excluded it explicitly. */
       readonly onPurpose?: true;
     }
-  /** The request cannot be met. The message names the PVC and gives the fix. */
+  /** The request cannot be met. The message gives the cause and the fix. */
   | { readonly kind: 'impossible'; readonly message: string };
 
 export function chooseStrategy(
@@ -127,12 +127,12 @@ export function chooseStrategy(
     return facts.wasCopied || request !== 'Auto'
       ? {
           kind: 'impossible',
-          message: `${facts.claim}: ${facts.wasCopied ? 'the newest recovery point has its data, but ' : ''}${reason}`,
+          message: `${facts.wasCopied ? 'the newest recovery point has its data, but ' : ''}${reason}`,
         }
       : { kind: 'exclude', reason, hasData: true };
   }
   if (facts.shortage !== undefined) return withoutSpace(facts, request, abilities);
-  if (request !== 'Auto') return orImpossible(RULES[request].check(facts, abilities, ''), facts, request);
+  if (request !== 'Auto') return orImpossible(RULES[request].check(facts, abilities, ''), request);
   if (facts.shared !== undefined)
     return {
       kind: 'shared',
@@ -147,7 +147,7 @@ function withoutSpace(facts: PvcFacts, request: VolumeStrategy, abilities: Repli
   const live = checkMover(facts, { ...abilities, sourceSnapshotProblem: NO_SPACE }, `, because ${NO_SPACE}`);
   return isAllowed && live.kind !== 'no'
     ? live
-    : { kind: 'impossible', message: `${facts.claim}: ${NO_SPACE}. ${NO_SPACE_REMEDY}` };
+    : { kind: 'impossible', message: `${NO_SPACE}. ${NO_SPACE_REMEDY}` };
 }
 
 /** The snapshot controller must add a finalizer to the PVC, which is impossible once that is being deleted. */
@@ -213,13 +213,13 @@ function firstThatWorks(facts: PvcFacts, abilities: ReplicationCapabilities): Ch
   }
   const reason = rejected.join('; ');
   if (!facts.wasCopied) return { kind: 'exclude', reason, hasData: true };
-  const message = `${facts.claim}: the newest recovery point has its data, but no replication method can copy it now: ${reason}. Fix one of these, or exclude the PVC in spec.replication.volumes.claims`;
+  const message = `the newest recovery point has its data, but no replication method can copy it now: ${reason}. Fix one of these, or exclude the PVC in spec.replication.volumes.claims`;
   return { kind: 'impossible', message };
 }
 
-function orImpossible(result: MethodResult, { claim }: PvcFacts, request: VolumeStrategy): Choice {
+function orImpossible(result: MethodResult, request: VolumeStrategy): Choice {
   if (result.kind !== 'no') return result;
-  const message = `${claim}: spec.replication.volumes requests ${request}, which is unavailable (${result.why}). Fix that, or choose another strategy for the PVC`;
+  const message = `spec.replication.volumes requests ${request}, which is unavailable (${result.why}). Fix that, or choose another strategy for the PVC`;
   return { kind: 'impossible', message };
 }
 

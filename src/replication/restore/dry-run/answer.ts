@@ -44,6 +44,7 @@ export type DryRunAnswer =
       readonly obstacle: RestoreBlocker;
       readonly isImmutable?: true;
       readonly isUpdate?: true;
+      readonly isOverQuota?: true;
     };
 
 const NO_ROLE = 'the role it binds is part of the recovery';
@@ -75,6 +76,7 @@ export function explain(point: OpenPoint, key: string, object: KubeObject, error
     kind: 'obstacle',
     obstacle: blockerFromError(key, error),
     ...(error.unchangeable.length > 0 && { isImmutable: true }),
+    ...(error.message.includes('exceeded quota') && { isOverQuota: true }),
   };
 }
 

@@ -257,8 +257,7 @@ export class ObjectDryRunner {
       const place = template === undefined ? await this.#namespace(namespace, signal) : own;
       const answer = place.kind === 'usable' ? await this.#pod(key, pod, place, signal) : place;
       // An operator's Pods may run there already, as for a standby. The capacity check counts only the missing ones.
-      if (!template && answer.kind === 'obstacle' && answer.obstacle.message.includes('exceeded quota'))
-        continue;
+      if (!template && answer.kind === 'obstacle' && answer.isOverQuota) continue;
       if (answer.kind !== 'accepted') return answer;
       const admitted = template && answer.written && neededOf(answer.written);
       result = { ...result, doubt: answer.doubt ?? result.doubt, pod: admitted?.['spec'] };

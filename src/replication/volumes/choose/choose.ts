@@ -50,7 +50,7 @@ export function chooseAll(
 export const unmetRequests = (choices: Choices): Problems =>
   new Map(
     [...choices].flatMap(([claim, { choice }]) =>
-      choice.kind === 'impossible' ? [[claim, choice.message.replace(`${claim}: `, '')]] : [],
+      choice.kind === 'impossible' ? [[claim, choice.message]] : [],
     ),
   );
 
@@ -150,7 +150,7 @@ function storageWarnings(volumes: readonly PointVolume[], choices: Choices): rea
 
 function notCopied(claim: string, choice: Choice): PointVolume {
   if (choice.kind === 'shared') return { claim, strategy: 'Shared', reason: choice.reason };
-  const plain = excluded(claim, choice.kind === 'impossible' ? choice.message : choice.reason);
+  const plain = excluded(claim, choice.kind === 'impossible' ? `${claim}: ${choice.message}` : choice.reason);
   return choice.kind === 'exclude' && choice.onPurpose === true ? { ...plain, onPurpose: true } : plain;
 }
 
