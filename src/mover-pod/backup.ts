@@ -17,6 +17,7 @@ import {
 import { BusyFolders, BYTES_PER_FILE } from './busy-folders.ts';
 import { findMissingPacks } from './check.ts';
 import {
+  excludeLocalCopies,
   excludeOption,
   flush,
   ifAccessible,
@@ -70,7 +71,7 @@ export async function backUp(operation: BackupOperation, place: BackupPlace): Pr
     return failure('InvalidTask', 'its file system may not timestamp writes through mmap');
   if (flushedAt) await flush(volume);
   // If this snapshot serves again, nothing else reads its folders, or uploads what the index has lost.
-  const kept = busy?.last && reuse?.digest !== undefined ? snapshot : undefined;
+  const kept = busy?.last && reuse?.digest !== undefined ? busy.last.snapshot : undefined;
   // Runs beside the preparations, which need little memory.
   const checking = operation.integrity === 'Check' || kept ? findMissingPacks(restic, kept) : undefined;
 
@@ -91,6 +92,7 @@ export async function backUp(operation: BackupOperation, place: BackupPlace): Pr
     : placeholderIn(place.scratch);
   const args = [
     '.',
+    excludeLocalCopies(volume),
     ...skipped.map((name) => excludeOption(join(volume, name))),
     ...(operation.hasNewInodes === true ? ['--ignore-inode'] : []),
     ...(replaces === undefined ? [] : [`--tag=${REPLACES_TAG}${replaces.snapshot}`]),
@@ -145,7 +147,8 @@ export async function backUp(operation: BackupOperation, place: BackupPlace): Pr
   if (foundMeanwhile !== undefined)
     return { ...foundMeanwhile, discard: [textAt(run.summary, 'snapshot_id') ?? []].flat() };
   // An upload of nothing is not enough: the volume may have returned to an earlier state.
-  const mayBeSame = result.kind === 'BackedUp' && snapshot !== undefined && result.bytesUploaded === 0;
+  const last = kept ?? snapshot;
+  const mayBeSame = result.kind === 'BackedUp' && last !== undefined && result.bytesUploaded === 0;
   return result.kind === 'BackedUp'
     ? {
         ...result,
@@ -154,7 +157,7 @@ export async function backUp(operation: BackupOperation, place: BackupPlace): Pr
         ...(digest !== undefined && digest === digestNow() && { digest }),
         bytesUploaded: result.bytesUploaded + uploaded,
         ...(sqlite && { sqlite }),
-        ...(mayBeSame && (await haveSameTree(restic, [snapshot, result.snapshot])) && { isUnchanged: true }),
+        ...(mayBeSame && (await haveSameTree(restic, [last, result.snapshot])) && { isUnchanged: true }),
       }
     : result;
 }

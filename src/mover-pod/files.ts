@@ -20,6 +20,9 @@ export const LOST_AND_FOUND = 'lost+found';
 /** In the top directory, while files are put back. */
 export const WORK_FOLDER = '.antipode-restore';
 
+/** The start of a name in any folder. A database's container that is stopped during its local copy leaves one behind. */
+const LOCAL_COPY = '.antipode-copy.';
+
 const SLASH = Buffer.from('/');
 
 export const joined = (root: string, path: Buffer): Buffer => Buffer.concat([Buffer.from(root), path]);
@@ -44,6 +47,8 @@ export const literalPattern = (path: string): string => path.replaceAll(/[\\*?[\
 
 export const excludeOption = (path: string): string => `--exclude=${literalPattern(path)}`;
 
+export const excludeLocalCopies = (root: string): string => `${excludeOption(root)}/**/${LOCAL_COPY}*`;
+
 export interface Entry {
   /** Below the root, with a leading slash. */
   readonly path: Buffer;
@@ -59,7 +64,7 @@ export function* walk(volume: Volume, directory: Buffer = Buffer.alloc(0)): Gene
   const names = ifAccessible(() => readdirSync(joined(root, directory), 'buffer')) ?? [];
   for (const name of names.toSorted((a, b) => a.compare(b))) {
     const path = Buffer.concat([directory, SLASH, name]);
-    if (skipped.includes(path.toString('utf8', 1))) continue;
+    if (skipped.includes(path.toString('utf8', 1)) || name.indexOf(LOCAL_COPY) === 0) continue;
     const stats = ifAccessible(() => lstatSync(joined(root, path)));
     if (stats === undefined) continue;
     yield { path, stats };

@@ -14,7 +14,7 @@ import {
 } from '../domain/data/mover/task.ts';
 import { type BackupPlace, backUp, OVERLAY_TAG, parentWithout, resultOf, saveSnapshot } from './backup.ts';
 import { MoverError } from './error.ts';
-import { ifAccessible, joined, walk } from './files.ts';
+import { excludeLocalCopies, ifAccessible, joined, walk } from './files.ts';
 import { metadataOf } from './fingerprint.ts';
 import { haveSameTree } from './restic.ts';
 import { readAttributes, writeAttributes } from './root-attributes.ts';
@@ -44,7 +44,7 @@ export async function backUpWithCopies(operation: BackupOperation, place: Backup
     // A whole copy does not fail if a folder goes.
     const isMoved = busy && added.reason === 'Unreadable';
     const result = isMoved
-      ? await backUp({ ...operation, busy: undefined }, place)
+      ? await backUp({ ...operation, busy: undefined, previous: undefined }, place)
       : { ...added, discard: [] };
     if (result.kind !== 'BackedUp' && result.kind !== 'Failed') return result;
     return { ...result, discard: [...failed, ...(result.discard ?? [])] };
@@ -72,7 +72,8 @@ async function saveFolders(operation: OverlayOperation, place: BackupPlace): Pro
   const before = stateNow().join();
   // restic skips a target that is gone, and follows a link above one, which could lead it to the Pod's credentials.
   if (![...above, ...paths].every((path) => statOf(path)?.isDirectory())) return moved;
-  const args = ['--force', `--tag=${OVERLAY_TAG}${base}`, ...paths.map((path) => `./${path}`)];
+  const targets = paths.map((path) => `./${path}`);
+  const args = ['--force', `--tag=${OVERLAY_TAG}${base}`, excludeLocalCopies(volume), ...targets];
   const run = await saveSnapshot(operation, args, restic, { cwd: volume, progress: {} });
   if (before === stateNow().join()) return resultOf(run, place, true, []);
   return { ...moved, discard: [textAt(run.summary, 'snapshot_id') ?? []].flat() };

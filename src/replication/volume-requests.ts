@@ -50,7 +50,7 @@ export type StagingProgress =
       readonly message: string;
       readonly isProgressing?: true;
       readonly isBrief?: true;
-      /** Another volume must be provisioned first, which can take minutes. */
+      /** Another volume must be provisioned first, or a Pod must end, which can take minutes. */
       readonly isQueued?: true;
       /** Nothing but a timeout happens until this Pod starts or ends. */
       readonly awaitedPod?: KubeObject | undefined;

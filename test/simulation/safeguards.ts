@@ -136,7 +136,7 @@ export const SAFEGUARDS: Record<string, Safeguard> = {
   },
   'own-snapshot': {
     description: 'Giving each point its own snapshot of a base that it shares',
-    edits: [{ file: 'src/replication/volumes/mover/backup/backup.ts', from: 'snapshot: own, ', to: '' }],
+    edits: [{ file: 'src/replication/volumes/mover/backup/backup.ts', from: 'snapshot: own.id, ', to: '' }],
   },
   'log-watch': {
     description: 'Discarding a copy whose log was lost during the capture',

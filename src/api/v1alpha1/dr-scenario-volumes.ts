@@ -163,6 +163,7 @@ const volumeStatus = z.object({
   snapshotDriver: textUpTo(253).optional().describe('CSI driver that takes a snapshot for each copy.'),
   snapshotMillis: optionalInt.describe('Internal: how long the capture waited for its snapshots.'),
   slowSnapshots: messageText.optional().describe('If snapshots cost more: whether and why they are used.'),
+  isLeavingSnapshots: z.boolean().optional().describe('Internal: direct reads will replace slow snapshots.'),
   snapshotLocation: textUpTo(253)
     .optional()
     .describe('For SnapshotHandle: where its VolumeSnapshotClass stores snapshots, if it names a location.'),

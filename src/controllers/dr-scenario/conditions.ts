@@ -6,7 +6,7 @@ import type { ReplicatorStatus } from '../../api/v1alpha1/dr-scenario-replicator
 import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
 import { type ConditionUpdate, findCondition } from '../../domain/base/conditions.ts';
 import { counted, firstFew } from '../../domain/base/first-few.ts';
-import { elapsed, formatDuration, millis, parseDuration } from '../../domain/base/time.ts';
+import { elapsed, formatDuration, rpoOf } from '../../domain/base/time.ts';
 import { currentAsOf } from '../../domain/data/points/point-age.ts';
 import { describeStore, inStoreOf } from '../../domain/data/points/point-data.ts';
 import { describeLagging } from '../../domain/data/replicators/lag.ts';
@@ -73,7 +73,7 @@ export function protectedCondition(
       'FailedOver',
       `the workload runs in ${decision.activeRegion} and is not protected there`,
     );
-  const rpo = parseDuration(spec.objectives.rpo) ?? millis(0);
+  const rpo = rpoOf(spec);
   const current = point && currentAsOf(point);
   const state = rpoState(current === undefined ? undefined : elapsed(current, now), rpo);
   if (point === undefined || state === 'none') {

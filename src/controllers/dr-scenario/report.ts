@@ -2,7 +2,7 @@
 import type { DRScenarioSpec, DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import type { DRScenarioEventReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
 import { findCondition } from '../../domain/base/conditions.ts';
-import { type Millis, millis, parseDuration } from '../../domain/base/time.ts';
+import { type Millis, millis, parseDuration, rpoOf } from '../../domain/base/time.ts';
 import { currentAsOf } from '../../domain/data/points/point-age.ts';
 import { summarizePvcData } from '../../domain/data/volumes/data-at-risk.ts';
 import { currentCopies } from '../../domain/executions/protection/copies.ts';
@@ -106,7 +106,7 @@ function factsOf(spec: DRScenarioSpec, status: DRScenarioStatus, { regions }: Sc
   const duration = replication?.lastCaptureMillis;
   const { copied, atRisk, unprotected } = summarizePvcData(status, spec);
   return {
-    rpo: parseDuration(spec.objectives.rpo) ?? millis(0),
+    rpo: rpoOf(spec),
     rto: parseDuration(spec.objectives.rto) ?? millis(0),
     currentAsOf: recoveryPoint === undefined ? undefined : currentAsOf(recoveryPoint),
     copies: recoveryPoint && currentCopies({ spec, status }),

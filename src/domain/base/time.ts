@@ -94,3 +94,7 @@ export function nearestRank(samples: readonly Millis[], share: number): Millis |
   const rank = Math.max(1, Math.ceil(share * samples.length));
   return samples.toSorted((a, b) => a - b)[rank - 1];
 }
+
+/** An RPO that cannot be parsed counts as 0, and its spec is never accepted. */
+export const rpoOf = ({ objectives }: { readonly objectives: { readonly rpo: string } }): Millis =>
+  parseDuration(objectives.rpo) ?? millis(0);

@@ -11,7 +11,7 @@ import {
   type Millis,
   millis,
   minutes,
-  parseDuration,
+  rpoOf,
   tick,
 } from '../../domain/base/time.ts';
 import { denialOf, toUse } from '../../domain/records/access/grant.ts';
@@ -79,7 +79,7 @@ export async function viewOf(deps: ViewDeps, request: ViewRequest, signal: Abort
       done: () => undefined,
     };
   const mirror = mirrors.of(source);
-  const rpo = parseDuration(spec.objectives.rpo) ?? millis(0);
+  const rpo = rpoOf(spec);
   const startTick = clock.tick();
   const notBefore =
     request.notBefore === undefined ? undefined : tick(startTick - startedAt + request.notBefore);

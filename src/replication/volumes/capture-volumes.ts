@@ -11,7 +11,7 @@ import {
   instant,
   type Millis,
   millis,
-  parseDuration,
+  rpoOf,
   seconds,
   type Tick,
 } from '../../domain/base/time.ts';
@@ -185,7 +185,7 @@ async function copyRound(round: number, before: CaptureRun, signal: AbortSignal)
 
 async function takeSnapshots(whole: CaptureRun, signal: AbortSignal): Promise<VolumeCaptureResult> {
   const { choices, databases, clock, spec } = whole;
-  const rpo = parseDuration(spec.objectives.rpo) ?? millis(0);
+  const rpo = rpoOf(spec);
   const hasHooks = hasCaptureHooks(spec.replication.hooks);
   let capture = whole;
   for (let round = 0; round <= databases.lastRound + Number(capture.files.size > 0); round += 1) {

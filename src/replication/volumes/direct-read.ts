@@ -5,6 +5,7 @@ import { snapshotFor } from '../../domain/data/volumes/strategy.ts';
 import {
   afterSnapshots,
   chooseReading,
+  obstacleOf,
   whyNotEquivalent,
 } from '../../domain/executions/protection/slow-snapshots.ts';
 import type { PointVolume, SlowSnapshots } from '../../domain/objects/point-format/point.ts';
@@ -22,6 +23,8 @@ export interface Reading {
   readonly state: SlowSnapshots;
   /** The keys of the PVCs that get a snapshot unless `state.isAvoided` is set. */
   readonly claims: readonly string[];
+  /** Nothing would keep the mover from reading them directly. */
+  readonly isAvoidable: boolean;
 }
 
 export function planReading(
@@ -52,8 +55,10 @@ export function planReading(
       bytes: known.get(claim)?.restic?.bytes,
     }));
   const facts = { databases, spec, hasHooks: hasCaptureHooks(hooks), last, failure: directFailure, now };
-  const state = chooseReading({ ...facts, pvcs: regions.isSourceFenced === true ? [] : pvcs });
-  return { state, claims: regions.isSourceFenced === true ? [] : pvcs.map(({ claim }) => claim) };
+  const all = { ...facts, pvcs: regions.isSourceFenced === true ? [] : pvcs };
+  const state = chooseReading(all);
+  const isAvoidable = state.message === undefined && obstacleOf(all) === undefined;
+  return { state, claims: all.pvcs.map(({ claim }) => claim), isAvoidable };
 }
 
 export const directClaims = ({ state, claims }: Reading): readonly string[] =>
@@ -85,9 +90,11 @@ export function withReading(
   const copies = volumes.filter(({ claim, restic }) => taken.has(claim) && restic !== undefined);
   const isTypical =
     copies.length > 0 && copies.every((one) => one.restic?.millis !== undefined && !one.copyError);
-  const state = isTypical ? afterSnapshots(reading.state, times, spec) : reading.state;
+  const after = afterSnapshots(reading.state, times, spec);
+  const isEnding = (reading.isAvoidable && copies.length > 0 && after.measured !== undefined) || undefined;
+  const state = { ...(isTypical ? after : reading.state), isEnding };
   const wait = times.waited >= NOTABLE_WAIT && { snapshotMillis: Math.round(times.waited) };
-  const isNoteworthy = (state.measured ?? state.message) !== undefined;
+  const isNoteworthy = (state.measured ?? state.message ?? isEnding) !== undefined;
   return volumes.map(({ slowSnapshots: _state, snapshotMillis: _wait, ...volume }) => ({
     ...volume,
     ...(taken.has(volume.claim) && !volume.copyError && wait),

@@ -7,7 +7,7 @@ import { textAt } from '../../api/fields.ts';
 import { objectKey } from '../../api/object.ts';
 import type { MethodName } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { parseQuantity } from '../../domain/base/quantity.ts';
-import { type Clock, type Millis, parseDuration, type Tick } from '../../domain/base/time.ts';
+import { type Clock, type Millis, rpoOf, type Tick } from '../../domain/base/time.ts';
 import type { PvcCopy } from '../../domain/data/databases/copy-plan.ts';
 import { keepsLogs } from '../../domain/data/databases/online-backup.ts';
 import { carriedForward, type LastCopies, shortWaits } from '../../domain/data/volumes/carry-forward.ts';
@@ -123,7 +123,7 @@ export async function planVolumeCapture(
     assignedBy(choices).flatMap(({ items }) => items.map(({ surveyed }) => surveyed.facts.claim)),
   );
   const previous = regions.isSourceFenced === true ? [] : (request.previous ?? []);
-  const limits = shortWaits(copied, previous, parseDuration(spec.objectives.rpo) ?? timeout);
+  const limits = shortWaits(copied, previous, rpoOf(spec));
   const databases = await planDatabases(choices, members, planning, signal);
   await databases.removeLeftoverLocks(signal);
   if (databases.stuckLocks.length > 0) return stillLocked(databases);

@@ -39,7 +39,7 @@ export function sharedRead<T>(
  * Like {@link SharedRead}, for reads that a key identifies. No caller can abort `read`, so it needs its own deadline,
  * as every request has.
  */
-type KeyedRead<Key, T> = (
+export type KeyedRead<Key, T> = (
   key: Key,
   maxAge: Millis,
   signal: AbortSignal,

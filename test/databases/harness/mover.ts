@@ -78,9 +78,10 @@ export class LocalMover {
     const replay = digest === undefined ? undefined : { digest, since: now, bytes: 0 };
     if (base === undefined)
       return { ...result, replay, repository: claim, key: '', fullReadAt: toRfc3339(now) };
-    const snapshot = await retagSnapshot(base, { ...survey, store, point: this.point }, never);
+    const own = await retagSnapshot(base, { ...survey, store, point: this.point }, never);
+    await own?.save();
     const longer = base.replay && { ...base.replay, bytes: part.logged?.bytes ?? 0 };
-    return snapshot === undefined ? undefined : { ...base, snapshot, replay: longer, bytesUploaded: 0 };
+    return own && { ...base, snapshot: own.id, replay: longer, bytesUploaded: 0 };
   }
 
   /** Runs restic without the mover. */

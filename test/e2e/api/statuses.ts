@@ -174,6 +174,7 @@ export const scenarioStatus: Whole<Omit<DRScenarioStatus, 'acceptedSpec'>> &
       snapshotDriver: 'csi.example.com',
       snapshotMillis: 90_000,
       slowSnapshots: 'snapshots need an RPO of 4m, so none is taken',
+      isLeavingSnapshots: true,
       snapshotLocation: 'eu',
       repository: 'dr.shop/shop.data-db-0',
       snapshot: 'a'.repeat(64),

@@ -108,6 +108,18 @@ test('an unchanged volume keeps both snapshots, unless the overlay is lost', asy
   await expectRestored(await backUp(after(first)));
 });
 
+test("the point's own snapshot of the other files need not exist before the copy", async () => {
+  const first = await backUp(busyIn(BUSY));
+  const next = { ...after(first), previous: NO_ID };
+  expect(await backUp(next)).toMatchObject({ snapshot: first.snapshot, isUnchanged: true });
+  shell('echo second > site/new/page; mkdir site/new/.antipode-copy.a1');
+
+  const changed = await backUp(next);
+
+  expect(changed.snapshot).toBe(NO_ID);
+  expect(shell(`restic ls ${changed.overlay?.snapshot}`)).not.toContain('.antipode-copy');
+});
+
 test('no point relies on a snapshot whose folders are damaged, and a repair heals it', async () => {
   await backUp({});
   const before = new Set(filesIn('data'));

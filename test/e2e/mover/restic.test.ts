@@ -547,16 +547,36 @@ test('a copy is unchanged only if it has the content and metadata of the previou
   expect([changed.bytesUploaded, changed.isUnchanged]).toEqual([0, undefined]);
 });
 
+test('a local copy that a stopped container has left is not copied', async () => {
+  source = fresh();
+  for (const folder of ['.antipode-copy.a1', 'db/mysql/.antipode-copy.b2', 'db/my.antipode-copy.c3']) {
+    fs.mkdirSync(join(source, folder), { recursive: true });
+    fs.writeFileSync(join(source, folder, 'table'), 'rows');
+  }
+
+  const copy = await start(backupOf({}), { volume: source }).result();
+
+  if (copy.kind !== 'BackedUp') throw new Error(JSON.stringify(copy));
+  expect(copy).toMatchObject({ bytes: 4, sample: { files: 1 } });
+  expect(await start(restoreOf(copy), { volume: target }).result()).toMatchObject({ kind: 'Restored' });
+  expect(fs.readdirSync(target, { recursive: true, encoding: 'utf8' }).toSorted()).toEqual([
+    'db',
+    'db/my.antipode-copy.c3',
+    'db/my.antipode-copy.c3/table',
+    'db/mysql',
+  ]);
+});
+
 test("a database's local copy is stored as the whole volume, unless it is behind a link", async () => {
   const volume = fresh();
   fs.writeFileSync(join(volume, 'live'), 'torn');
-  source = join(volume, '.copy');
+  source = join(volume, '.antipode-copy.a1/image');
   fs.mkdirSync(join(source, 'cache'), { recursive: true, mode: 0o700 });
   fs.writeFileSync(join(source, 'table'), 'rows');
   fs.symlinkSync(home, join(volume, 'link'));
   const run = (from: string) => start(backupOf({ from, exclude: ['cache'] }), { volume }).result();
 
-  const copy = await run('.copy');
+  const copy = await run('.antipode-copy.a1/image');
 
   if (copy.kind !== 'BackedUp') throw new Error(JSON.stringify(copy));
   expect(await start(restoreOf(copy), { volume: target }).result()).toMatchObject({ kind: 'Restored' });

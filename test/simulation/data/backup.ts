@@ -66,14 +66,14 @@ function* backUp(operation: BackupOperation, disk: Disk, restic: Restic, omitted
   const mayReuse = digest !== undefined && digest === reuse?.digest && isRead;
   yield mayReuse ? 'read' : 'write';
   restic.openOrCreate();
-  const kept = operation.busy?.last && reuse?.digest !== undefined ? previous : undefined;
+  const kept = operation.busy?.last && reuse?.digest !== undefined ? operation.busy.last.snapshot : undefined;
   if (kept !== undefined && !isIndexed(kept, restic)) return damage(`${kept} not found in index`).failure;
   const missing = operation.integrity === 'Check' ? findMissingPacks(restic) : undefined;
   if (missing !== undefined && !isSmall) return missing;
   if (
     mayReuse &&
     previous !== undefined &&
-    ((isSmall && reuse.isStored === true) || isIndexed(previous, restic))
+    ((isSmall && reuse.isStored === true) || isIndexed(kept ?? previous, restic))
   ) {
     const same = { snapshot: previous, bytesUploaded: 0, isUnchanged: true, wasFullRead: isSmall };
     return missing ?? { kind: 'BackedUp', ...described, ...same, digest };
@@ -92,7 +92,7 @@ function* backUp(operation: BackupOperation, disk: Disk, restic: Restic, omitted
   restic.unlock();
   if (missing !== undefined) return { ...missing, discard: [snapshot] };
   const { bytesUploaded, tree } = upload;
-  const isUnchanged = bytesUploaded === 0 && repository.read('snapshots', previous)?.tree === tree;
+  const isUnchanged = bytesUploaded === 0 && repository.read('snapshots', kept ?? previous)?.tree === tree;
   return {
     kind: 'BackedUp',
     snapshot,

@@ -85,6 +85,7 @@ export const CHECKS = {
   'human-needed': 'Protection returns',
   'not-protected-again': 'Protection returns',
   'rpo-not-held': 'Protection returns',
+  'needless-advice': 'Protection returns',
   'method-flaps': 'Protection returns',
   'advice-lost-data': 'Protection returns',
   leak: 'Nothing leaks',

@@ -11,7 +11,11 @@ const WATCH_SECONDS = 600;
 const readsDirectly = ({ status }: Scenario): boolean =>
   status?.volumes?.every(({ snapshotDriver }) => snapshotDriver === undefined) === true;
 
+const advisesLongerRpo = ({ status }: Scenario): boolean =>
+  status?.feasibility?.findings?.some(({ remedy = '' }) => /^allow .* or more/.test(remedy)) === true;
+
 export function watchMethods(world: World): void {
+  const advised = new Set<string>();
   world.objective.api.onChange(({ old, object }) => {
     if (object.kind !== 'DRScenario' || old === undefined) return;
     const [before, after] = [old as Scenario, object as Scenario];
@@ -20,6 +24,18 @@ export function watchMethods(world: World): void {
       'snapshot-given-up',
       torn && `${torn.claim} was read in use without a backup, although it has snapshots`,
     );
+    const createdAt = Date.parse(object.metadata.creationTimestamp ?? '');
+    if (world.lastActionAt < createdAt + 2000 && world.faults.periods.length === 0) {
+      if (advisesLongerRpo(after)) advised.add(keyOf(after));
+      world.judge(
+        'needless-advice',
+        readsDirectly(after) &&
+          after.status?.volumes?.[0]?.slowSnapshots !== undefined &&
+          after.status.phase === 'Protected' &&
+          advised.has(keyOf(after)) &&
+          `${keyOf(after)} advised a longer RPO, and then held its own without help`,
+      );
+    }
     if (!readsDirectly(before) || before.status?.volumes?.[0]?.slowSnapshots === undefined) return;
     const quiet = Math.min(world.faults.quietSeconds(), (world.now - world.lastActionAt) / 1000);
     world.judge(

@@ -10,12 +10,13 @@ import {
   type Millis,
   millis,
   minutes,
-  parseDuration,
+  rpoOf,
   type Tick,
   tick,
 } from '../../../domain/base/time.ts';
 import { currentAsOf } from '../../../domain/data/points/point-age.ts';
 import { snapshotLimit, snapshotWaitOf } from '../../../domain/data/volumes/snapshots.ts';
+import { longestCopy } from '../../../domain/data/volumes/transfer-time.ts';
 import {
   type CaptureHistory,
   captureBefore,
@@ -60,14 +61,14 @@ export function scheduleNextCapture(
   now: Now,
   plan: typeof nextCapture,
 ): CaptureDecision {
-  const rpo = parseDuration(spec.objectives.rpo) ?? millis(0);
+  const rpo = rpoOf(spec);
   const { volumes = [] } = inputs.parsed.status;
   const history = {
     rpo,
     ...pastCaptures,
     spread: spreadOf(inputs.object.metadata.uid ?? ''),
     snapshotWait: snapshotWaitOf(volumes),
-    longestCopy: millis(Math.max(0, ...volumes.map(({ copyMillis = 0 }) => copyMillis))),
+    longestCopy: longestCopy(volumes),
     now: now.tick,
   };
   const limit = snapshotLimit(spec.replication.volumes, volumes);

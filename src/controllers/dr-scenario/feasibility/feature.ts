@@ -57,7 +57,7 @@ export const feasibilityFeature: Feature<typeof createFeasibilityJob, Checked> =
     const isGroupBusy = (): boolean => regionOrder.isGroupBusy(key);
     const cache = job.start(key, feasibilityRequestOf(inputs, decision, capture, isGroupBusy));
     const standing = regionOrder.standingOf(key, cache?.footprint?.demands);
-    return { cache, standing, view: feasibilityView(inputs, decision, durations, cache, standing) };
+    return { cache, standing, view: feasibilityView(inputs, decision, durations, cache, standing, capture) };
   },
   status(checked, { inputs, decision }) {
     const { cache, standing, view } = checked ?? {};

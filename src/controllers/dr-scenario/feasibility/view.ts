@@ -12,6 +12,7 @@ import {
   millis,
   minutes,
   parseDuration,
+  rpoOf,
   toRfc3339,
 } from '../../../domain/base/time.ts';
 import { judgePlatform } from '../../../domain/data/platform/findings.ts';
@@ -37,6 +38,7 @@ import { hostnamesOf } from '../../../domain/graph/dns/desired.ts';
 import type { MissingDependency } from '../../../domain/records/scenario/feasibility-finding.ts';
 import type { Standing } from '../../region-order.ts';
 import { lastCapture } from '../capture/gather-schedule.ts';
+import type { CaptureOutcome } from '../capture/outcome.ts';
 import type { Decision } from '../decide.ts';
 import { newestPointOf, type ScenarioInputs } from '../inputs.ts';
 import type { FeasibilityCache } from './check.ts';
@@ -153,6 +155,7 @@ export function feasibilityView(
   captures: PastCaptures['durations'],
   cache: FeasibilityCache | undefined,
   standing?: Standing,
+  ended?: CaptureOutcome,
 ): FeasibilityView | undefined {
   const { effectiveSpec, activeRegion, running } = decision;
   if (effectiveSpec === undefined || running !== undefined) return undefined;
@@ -177,10 +180,14 @@ export function feasibilityView(
   const recovery = isFailedOver ? failedOverResult(activeRegion) : (platform?.dryRun ?? NO_POINT);
   const { volumes, conditions = [] } = inputs.parsed.status;
   const verdict = decideFeasibility({
-    rpo: parseDuration(effectiveSpec.objectives.rpo) ?? millis(0),
+    rpo: rpoOf(effectiveSpec),
     rto: parseDuration(effectiveSpec.objectives.rto) ?? millis(0),
     captures: captures.length > 0 ? captures : lastCapture(inputs.parsed.status),
     snapshotWait: snapshotWaitOf(volumes),
+    isLeavingSnapshots:
+      ended?.kind === 'succeeded'
+        ? ended.point.manifest.volumes?.some(({ slowSnapshots }) => slowSnapshots?.isEnding)
+        : volumes?.some((volume) => volume.isLeavingSnapshots),
     volumes: volumeRpos(volumes),
     snapshotLimit: snapshotLimit(effectiveSpec.replication.volumes, volumes),
     forecast: predicted,

@@ -179,6 +179,7 @@ function describe(volume: PointVolume, isMissing: boolean): VolumeStatus {
     ...(strategy === 'Exclude' && !isMissing && { hasData: false }),
     ...definedFields({ instant: asOf, preparedBy, pausedMillis, database, snapshotDriver, snapshotMillis }),
     ...definedFields({ slowSnapshots: slowSnapshots?.message, snapshotLocation: volume.snapshot?.location }),
+    ...(slowSnapshots?.isEnding && { isLeavingSnapshots: true }),
     ...(volume.carriedFrom !== undefined && { copyError: volume.copyError }),
     ...((isCaptured || volume.consistency === 'None') && { consistency: volume.consistency ?? 'Crash' }),
     ...(restic && {

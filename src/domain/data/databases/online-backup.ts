@@ -1,7 +1,7 @@
 /** Translates between a database's container, its script `backup` and the mover. Pure. */
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { DatabaseProfile } from '../../../api/v1alpha1/dr-scenario-databases.ts';
-import { type Millis, minutes, parseDuration } from '../../base/time.ts';
+import { type Millis, minutes, rpoOf } from '../../base/time.ts';
 import { volumePath } from '../../objects/point-format/copy-records.ts';
 import type { ResticCopy } from '../../objects/point-format/point.ts';
 import type { OverlayOperation } from '../mover/task.ts';
@@ -51,8 +51,7 @@ export function parseLogMark(lines: readonly string[]): LogMark | undefined {
 }
 
 /** The script stops keeping a log that no copy has needed for 20 minutes. */
-export const keepsLogs = ({ objectives }: Pick<DRScenarioSpec, 'objectives'>): boolean =>
-  (parseDuration(objectives.rpo) ?? 0) <= minutes(20);
+export const keepsLogs = (spec: Pick<DRScenarioSpec, 'objectives'>): boolean => rpoOf(spec) <= minutes(20);
 
 const MAX_BASE_AGE = minutes(60);
 const SMALL_LOG_BYTES = 64 * 2 ** 20;

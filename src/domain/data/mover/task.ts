@@ -118,7 +118,8 @@ const backup = z.object({
     .optional(),
   /**
    * Lets the mover put busy folders into an overlay, if that costs at most as much as reading `limit` small files. The
-   * digest omits them. `previous` has the tree of the `last` copy, which is the result if nothing has changed.
+   * digest omits them. The `last` copy is the result if nothing has changed. If only they have, the result names
+   * `previous`, which the operator then stores with the tree of `last`.
    */
   busy: z
     .object({ limit: z.number(), last: z.object({ snapshot: snapshotId, overlay }).optional() })

@@ -75,6 +75,16 @@ test.for<[string, VolumeStatus[], number, number, object?]>([
   ['takes no rate from an empty volume', [{ ...db, fullRead: { millis: 5000, bytes: 0 } }], 1029, 30],
   ['counts four copies at a time', [db, db, db, db, db], 1200, 30],
   ['includes the download of a volume that is not pre-filled', [{ ...db, prefill: undefined }], 600, 630],
+  ['includes the data files that have changed since a base', [{ ...db, replayBytes: GIB / 12.8 }], 600, 90],
+  [
+    'copies them if timestamps are trusted',
+    [{ ...db, replayBytes: GIB / 12.8 }],
+    60,
+    90,
+    { fullReadOnMove: false },
+  ],
+  ['counts no more changes than there are data', [{ ...db, replayBytes: 20 * GIB }], 600, 630],
+  ['downloads them only once', [{ ...db, replayBytes: 20 * GIB, prefill: undefined }], 600, 630],
 ])('the predicted downtime %s', ([, volumes, capture, restore, mover]) => {
   const spec = specWith({ engine: 'native', volumes: { mover } });
 

@@ -8,7 +8,13 @@ import type { FencingStateName } from '../../../api/v1alpha1/placement.ts';
 import { findCondition } from '../../base/conditions.ts';
 import { formatDuration, type Millis, millis, parseDuration } from '../../base/time.ts';
 import { DEFAULT_MAX_PODS } from '../../data/mover/settings.ts';
-import { copyTime, predictDownload, sizeOf, usesMover } from '../../data/volumes/transfer-time.ts';
+import {
+  changedSinceBase,
+  copyTime,
+  predictDownload,
+  sizeOf,
+  usesMover,
+} from '../../data/volumes/transfer-time.ts';
 import { describeUncopied } from '../../data/volumes/uncopied-data.ts';
 import { dnsStateOf } from '../../graph/dns/state.ts';
 import { fencingStateOf } from '../fencing/state.ts';
@@ -86,7 +92,7 @@ export interface Downtime {
   readonly restore: Millis;
   /** The size of the volumes of which the final capture reads every file. */
   readonly bytesRead: number;
-  /** The size of the volumes that are not pre-filled. */
+  /** The size of the volumes that are not pre-filled, and of the changes that the others have only as a log. */
   readonly bytesDownloaded: number;
 }
 
@@ -98,14 +104,18 @@ export function predictDowntime(
   const [lastCapture, start] = [replication?.lastCaptureMillis, rto?.predictedP50Millis];
   if (lastCapture === undefined || start === undefined) return undefined;
   const copied = volumes.filter(usesMover);
-  const read = spec.replication.volumes.mover?.fullReadOnMove === false ? [] : copied;
-  const { bytes: bytesDownloaded, time: download } = predictDownload(volumes);
+  const changed = copied.map(changedSinceBase).filter(({ bytes }) => bytes !== 0);
+  const read = spec.replication.volumes.mover?.fullReadOnMove === false ? changed : copied;
+  const { bytes, time: download } = predictDownload(volumes);
+  // No failover downloads these, so the predicted RTO never includes them.
+  const refreshed = changed.filter(({ prefill }) => prefill?.state === 'Ready');
+  const refresh = Math.max(0, ...refreshed.map(copyTime));
   return {
     // Measured times may include the same copies, so they are lower bounds and are not added.
     capture: millis(Math.max(lastCapture, timeInPods(read.map(copyTime)))),
-    restore: millis(rto?.basis === 'measured' ? Math.max(start, download) : start + download),
+    restore: millis(Math.max(start + refresh, download + (rto?.basis === 'measured' ? 0 : start))),
     bytesRead: sizeOf(read),
-    bytesDownloaded,
+    bytesDownloaded: bytes + sizeOf(refreshed),
   };
 }
 

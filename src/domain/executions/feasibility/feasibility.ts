@@ -49,6 +49,8 @@ export interface FeasibilityFacts {
   /** The durations of recent captures, from start to verification, newest last. */
   readonly captures: Samples;
   readonly snapshotWait?: Millis;
+  /** The next captures will be faster without any change by the user. */
+  readonly isLeavingSnapshots?: boolean | undefined;
   readonly volumes?: readonly VolumeRpo[];
   readonly snapshotLimit?: SnapshotLimit | undefined;
   /** Undefined until there is a recovery point. */
@@ -81,6 +83,7 @@ const NO_NODES =
 
 const MAY_BE_DENIED =
   'A recovery may be denied: to get a definite result, create the namespace in the recovery cluster with its labels, annotations, quotas and LimitRanges';
+const AWAIT_DIRECT_READS = 'wait for up to three captures, after which the mover does without slow snapshots';
 const UNCHECKED = 'the capacity could not be checked: grant the missing permission, or run a DR test';
 const MOSTLY_UNCHECKED =
   'most objects could not be checked: run a DR test, or create the missing namespaces in the recovery cluster';
@@ -95,6 +98,7 @@ const MAX_LISTED = 3;
 /** Any finding makes the condition False. It is True only if the dry run covered most objects or a DR test passed. */
 export function decideFeasibility(facts: FeasibilityFacts): Feasibility {
   const { recovery } = facts;
+  const slow = rpoFindings(facts.rpo, facts.captures, facts.snapshotWait, neededRpo(facts));
   const findings = [
     ...facts.store,
     ...facts.plan,
@@ -103,8 +107,9 @@ export function decideFeasibility(facts: FeasibilityFacts): Feasibility {
     ...(recovery.kind === 'rehearsed' ? recovery.findings : []),
     ...rtoFindings(facts.rto, facts.forecast),
     ...limitFindings(facts),
-    ...volumeFindings(facts),
-    ...rpoFindings(facts.rpo, facts.captures, facts.snapshotWait, neededRpo(facts)),
+    ...(facts.isLeavingSnapshots === true
+      ? slow.map((finding) => ({ ...finding, remedy: AWAIT_DIRECT_READS }))
+      : [...volumeFindings(facts), ...slow]),
   ].toSorted((a, b) => severity.indexOf(a.reason) - severity.indexOf(b.reason));
   const [first] = findings;
   if (first !== undefined)

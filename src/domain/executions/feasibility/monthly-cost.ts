@@ -3,7 +3,7 @@
 import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { VolumeStatus } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import { sumOf } from '../../base/quantity.ts';
-import { type Millis, millis, minutes, parseDuration, seconds, tick } from '../../base/time.ts';
+import { type Millis, millis, minutes, rpoOf, seconds, tick } from '../../base/time.ts';
 import { BLOCK, INDEX_ENTRY } from '../../data/mover/block-image.ts';
 import { pruneIntervalOf } from '../../data/mover/repository.ts';
 import { checkPeriodOf } from '../../data/mover/rotation.ts';
@@ -70,7 +70,7 @@ function capturesOf(
   volumes: readonly VolumeStatus[],
 ): number {
   const history = {
-    rpo: parseDuration(objectives.rpo) ?? millis(0),
+    rpo: rpoOf({ objectives }),
     last: { startedAt: tick(0), endedAt: tick(took), took },
     durations: [took],
     consecutiveFailures: 0,
@@ -124,7 +124,7 @@ export function monthlyCost(
     const indexes = blocks === 'Compared' ? (captures * repositoryBytes * INDEX_ENTRY) / BLOCK : 0;
     return changed(volume) * disksOf(volume) + indexes + (repositoryBytes * MONTH) / checkPeriodOf(wanted);
   });
-  const mayWait = longestWait({ kind: 'Copies', rpo: parseDuration(spec.objectives.rpo) }) !== undefined;
+  const mayWait = longestWait({ kind: 'Copies', rpo: rpoOf(spec) }) !== undefined;
   const uncached = moved.filter(({ snapshotDriver }) => !mayWait || snapshotDriver !== undefined).length;
   const requestsOf = (points: number, bytes: { up: number; down: number }): Requests => {
     const total = (kind: keyof Requests, packs: number): number =>

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { minutes } from '../../base/time.ts';
+import { longestCopy } from '../../data/volumes/transfer-time.ts';
 import { decideFeasibility } from './feasibility.ts';
 import { volumeRpos } from './volume-rpo.ts';
 
@@ -44,4 +45,29 @@ test('Feasible names the volume that makes the captures too slow', () => {
     'RPOTooShort',
     [db.claim, 'spec.objectives.rpo'],
   ]);
+});
+
+test('no longer RPO is advised while direct reads are about to replace slow snapshots', () => {
+  const { findings } = decideFeasibility({
+    rpo: minutes(1),
+    rto: minutes(60),
+    captures: [minutes(2)],
+    isLeavingSnapshots: true,
+    volumes: volumeRpos([{ ...db, copyMillis: minutes(1) }]),
+    forecast: undefined,
+    recovery: { kind: 'not-rehearsed', message: '' },
+    isTested: false,
+    store: [],
+    plan: [],
+    lacks: [],
+  });
+  expect(findings).toMatchObject([{ reason: 'RPOTooShort', remedy: expect.stringMatching(/^wait /) }]);
+});
+
+test.for([
+  [{ replayBytes: 1, copyMillis: minutes(1) }, 1],
+  [{ replayBytes: 1 }, 90],
+  [{}, 0],
+] as const)('with %j, the schedule leaves %d minutes for a new base', ([fields, time]) => {
+  expect(longestCopy([{ ...db, ...fields }])).toBe(minutes(time));
 });

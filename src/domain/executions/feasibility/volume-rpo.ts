@@ -25,7 +25,9 @@ export const volumeRpos = (volumes: readonly VolumeStatus[] = []): readonly Volu
       const took = copyMillis ?? fullRead?.millis;
       if (took === undefined) return [];
       const isMeasured = copyMillis !== undefined;
-      const evidence = `${isMeasured ? `a change of ${formatBytes(bytesUploaded)}` : `a full copy of ${formatBytes(bytes)}`} took ${formatDuration(millis(took))}`;
+      const change =
+        volume.replayBytes === undefined ? `a change of ${formatBytes(bytesUploaded)}` : 'a new base';
+      const evidence = `${isMeasured ? change : `a full copy of ${formatBytes(bytes)}`} took ${formatDuration(millis(took))}`;
       const advice = isMeasured && bytes >= LARGE_BYTES ? adviceFor(volume) : undefined;
       return { claim, rpo: shortestRpo(millis(took)), isMeasured, evidence, advice };
     })

@@ -8,7 +8,7 @@ import { parseRefKey } from '../../../api/object.ts';
 import { indexBy } from '../../base/alike.ts';
 import { firstFew } from '../../base/first-few.ts';
 import { compareText } from '../../base/sorting.ts';
-import { parseDuration } from '../../base/time.ts';
+import { rpoOf } from '../../base/time.ts';
 import { mayGiveWay } from '../../data/points/last-good-data.ts';
 import { currentAsOf } from '../../data/points/point-age.ts';
 import { inStoreOf, isSameStore } from '../../data/points/point-data.ts';
@@ -104,9 +104,7 @@ const coversWhole = (next: ScenarioObject, current: ScenarioObject): boolean =>
  * data loss is being predicted is not replaced by an older point, unless it could not recover all that `next` does.
  */
 const allowedLag = (next: ScenarioObject, current: ScenarioObject): number =>
-  isActive(current) && !isDuplicate(current) && coversWhole(current, next)
-    ? 0
-    : (parseDuration(specOf(next).objectives.rpo) ?? 0);
+  isActive(current) && !isDuplicate(current) && coversWhole(current, next) ? 0 : rpoOf(specOf(next));
 
 /** A scenario that is taken over refuses moves. Its newer point stays usable until the source was seen to be alive. */
 function hasLastPoint(current: ScenarioObject, next: ScenarioObject): boolean {

@@ -13,6 +13,7 @@ import {
   type Millis,
   millis,
   parseDuration,
+  rpoOf,
   toRfc3339,
 } from '../../base/time.ts';
 import { isAhead } from '../../data/points/point-age.ts';
@@ -112,4 +113,4 @@ export function describeLossLastingly(copies: Copies, writes: Writes): string {
 
 /** The data loss that a failover may cause without explicit approval: `failover.maxDataLoss`, or twice the RPO. */
 export const allowedDataLoss = (spec: Pick<DRScenarioSpec, 'failover' | 'objectives'>): Millis =>
-  parseDuration(spec.failover.maxDataLoss) ?? millis(2 * (parseDuration(spec.objectives.rpo) ?? 0));
+  parseDuration(spec.failover.maxDataLoss) ?? millis(2 * rpoOf(spec));

@@ -18,7 +18,7 @@ import {
   type Millis,
   millis,
   minutes,
-  parseDuration,
+  rpoOf,
   seconds,
   toRfc3339,
 } from '../../base/time.ts';
@@ -63,8 +63,6 @@ const MAX_PAUSE = seconds(1);
 const RETRY_AFTER = [0, minutes(5), minutes(15), minutes(60), minutes(6 * 60)];
 /** Direct reads that have worked for this long had no lasting problem, and an occasional rollout must not add up. */
 const FORGET_FAILURES_AFTER = minutes(30);
-
-const rpoOf = ({ objectives }: ReadingFacts['spec']): Millis => parseDuration(objectives.rpo) ?? millis(0);
 
 /** @returns the state for this capture. With `isAvoided`, it takes no snapshots. */
 export function chooseReading(facts: ReadingFacts): SlowSnapshots {
@@ -113,7 +111,7 @@ function isLogSmaller({ pvcs, databases, spec }: ReadingFacts): boolean {
   return isLarge && keepsLogs(spec) && pvcs.every(hasOnlyLogged);
 }
 
-function obstacleOf({ pvcs, databases, spec, hasHooks }: ReadingFacts): string | undefined {
+export function obstacleOf({ pvcs, databases, spec, hasHooks }: ReadingFacts): string | undefined {
   if (hasHooks) return 'the capture hooks would last for the whole copy';
   const copies = new Map(pvcs.map(({ claim }) => [claim, DIRECT]));
   for (const pvc of pvcs) {

@@ -9,15 +9,7 @@ import type { VolumeStatus } from '../../../api/v1alpha1/dr-scenario-volumes.ts'
 import { findCondition } from '../../base/conditions.ts';
 import { counted } from '../../base/first-few.ts';
 import { formatBytes } from '../../base/progress.ts';
-import {
-  elapsed,
-  formatDuration,
-  fromRfc3339,
-  type Instant,
-  millis,
-  minutes,
-  parseDuration,
-} from '../../base/time.ts';
+import { elapsed, formatDuration, fromRfc3339, type Instant, minutes, rpoOf } from '../../base/time.ts';
 import { checkPeriodOf, isOverdue } from '../../data/mover/rotation.ts';
 import { isRecentlySeen } from '../../data/mover/volume-evidence.ts';
 import { currentAsOf } from '../../data/points/point-age.ts';
@@ -146,7 +138,7 @@ function pointGaps(evidence: Evidence): Gap[] {
 function whyExpired({ spec: { objectives }, status, now }: Evidence): string | undefined {
   const { recoveryPoint, replicators } = status;
   if (recoveryPoint === undefined) return undefined;
-  const rpo = parseDuration(objectives.rpo) ?? millis(0);
+  const rpo = rpoOf({ objectives });
   const asOf = currentAsOf(recoveryPoint);
   if (asOf === undefined || rpoState(elapsed(asOf, now), rpo) !== 'held')
     return `recovery point ${recoveryPoint.name} was not seen to match the source within the RPO of ${objectives.rpo}`;

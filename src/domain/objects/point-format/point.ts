@@ -187,6 +187,8 @@ const slowSnapshots = z.object({
   measured: z.object({ rpo: z.int(), isRepeated: z.literal(true).optional() }).optional(),
   /** The volumes were read directly. */
   isAvoided: z.literal(true).optional(),
+  /** They will be, if the snapshots stay this slow. */
+  isEnding: z.literal(true).optional(),
   /** How often direct reads were given up, and when (RFC 3339) and why that last happened. */
   fallback: z.object({ count: z.int(), at: z.string(), problem: z.string() }).optional(),
   message: z.string().optional(),

@@ -9,7 +9,7 @@ import {
   laterBy,
   millis,
   minutes,
-  parseDuration,
+  rpoOf,
   seconds,
 } from '../../../domain/base/time.ts';
 import {
@@ -72,7 +72,7 @@ export function copiedBucket(settings: BucketSpec, subject: Subject, deps: Repli
   const passes = bucketPasses(settings, subject, deps);
   const scan = archiveScanner(to, subject, clock);
   // Just before a pass ends, the lag is this interval plus the duration of the pass.
-  const interval = millis((parseDuration(subject.spec.objectives.rpo) ?? 0) / 3);
+  const interval = millis(rpoOf(subject.spec) / 3);
   let last: Observed = { state: 'Stalled', message: `copying to ${to.location}; no pass has ended yet` };
   let nextAt: Instant | undefined;
   return {

@@ -8,7 +8,7 @@ import {
   type Instant,
   instant,
   millis,
-  parseDuration,
+  rpoOf,
   seconds,
   type Tick,
 } from '../../../domain/base/time.ts';
@@ -41,7 +41,7 @@ export function watchedBucket(settings: BucketSpec, subject: Subject, deps: Repl
   const canary = `${REPLICATOR_FOLDER}/canary-${subject.spec.source.region}`;
   const scan = archiveScanner(to, subject, deps.clock);
   const findGap = gapFinder(from, to, deps.clock);
-  const rpo = parseDuration(subject.spec.objectives.rpo) ?? 0;
+  const rpo = rpoOf(subject.spec);
   let wasComplete = false;
   const noCanary = `no object has arrived in ${to.location} yet. Check the server's replication rule for this direction`;
   return {

@@ -5,7 +5,7 @@
 import { arrayAt, at, fieldsAt, omit, textAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
-import { millis, parseDuration } from '../../../domain/base/time.ts';
+import { rpoOf } from '../../../domain/base/time.ts';
 import { isCopiedAsBlocks, isRawBlock } from '../../../domain/data/mover/block-copy.ts';
 import { snapshotKey } from '../../../domain/data/mover/repository.ts';
 import { notEnabledIn } from '../../../domain/data/mover/settings.ts';
@@ -191,7 +191,7 @@ async function withReusedCopy(
   if (users.length > 0 || source === undefined || point === undefined) return pvc;
   const period = podWatch?.unusedPeriod(claim.metadata);
   const last = previous?.find((volume) => volume.claim === facts.claim);
-  const rpo = parseDuration(spec.objectives.rpo) ?? millis(0);
+  const rpo = rpoOf(spec);
   const reused = period && last && reusedCopy({ claim, source, period, last, point }, rpo, mover.clock.now());
   if (reused?.restic === undefined) return pvc;
   const { repository, snapshot } = reused.restic;

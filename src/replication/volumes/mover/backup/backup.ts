@@ -127,7 +127,8 @@ export function backUp(
         ? await surveyRepository({ repository, last: parent.restic, waiting }, access, signal)
         : {};
     const tagging = { ...survey, store: mover.store, point: context.point };
-    const { busy, kept } = await planBusy(request, tagging, startedAt, signal);
+    const { busy, retagged } = await planBusy(request, tagging, startedAt, signal);
+    const kept = retagged?.id;
     const prepared = { ...request, ...survey, busy, kept, startedAt, plan, placement, access, context };
     const copy = async (wanted?: BackupOperation['integrity']) => {
       const integrity = wanted === 'Check' && survey.state !== undefined ? undefined : wanted;
@@ -140,7 +141,7 @@ export function backUp(
     // The first part of an online backup has just checked the repository.
     const result = await (overlay === undefined ? withHealing(mover, repository, signal, copy) : copy());
     const isKept = typeof result === 'object' && result.kind === 'BackedUp' && result.snapshot === kept;
-    if (kept !== undefined && !isKept) await mover.store.remove(snapshotKey(repository, kept), signal);
+    if (isKept) await retagged?.save();
     if (typeof result === 'string') return result;
     // Deleting its file is all that `restic forget` does, and needs no exclusive lock this way.
     for (const snapshot of 'discard' in result ? (result.discard ?? []) : [])
@@ -170,8 +171,10 @@ export function backUp(
     if (base !== undefined) {
       const own = await retagSnapshot(base, tagging, signal);
       if (own === undefined) return 'the snapshot of its base cannot be read';
+      await own.save();
       const replay = base.replay && { ...base.replay, bytes: request.logged?.bytes ?? 0 };
-      const changed = { snapshot: own, sameAs: contentIdOf(base), replay, bytesUploaded, millis };
+      // It keeps the duration of its base, because the schedule must leave time for a new one.
+      const changed = { snapshot: own.id, sameAs: contentIdOf(base), replay, bytesUploaded };
       return { restic: { ...base, ...changed }, wasInUse };
     }
     const period = plan && trackingPeriodOf(context.spec.replication.volumes);
@@ -355,20 +358,21 @@ export function fileOperation(request: FileRequest, now: Instant) {
   };
 }
 
-/** `kept` is this point's own snapshot of the parent's tree. The overlay's tag names it, so it must exist first. */
+/** `retagged` is this point's own snapshot of the parent's tree. The overlay's tag names it, so its ID comes first. */
 async function planBusy(
   { mayReuse, parent, clone }: BackupRequest,
   tagging: Parameters<typeof retagSnapshot>[1],
   now: Instant,
   signal: AbortSignal,
-): Promise<Pick<Attempt, 'busy' | 'kept'>> {
+): Promise<Pick<Attempt, 'busy'> & { readonly retagged?: Awaited<ReturnType<typeof retagSnapshot>> }> {
   const [last, files = 0] = [parent?.restic, parent?.restic.sample?.files];
   // Every file of a clone with new inodes counts as changed.
   if (mayReuse !== true || files < BUSY.minFiles || clone?.properties.clone === 'FileCopy') return {};
   const busy = { limit: files * BUSY.share };
   if (last?.overlay?.isBusy !== true || !isRecent(parent, now)) return { busy };
-  const kept = await retagSnapshot(last, tagging, signal);
-  return { kept, busy: kept ? { ...busy, last: { snapshot: last.snapshot, overlay: last.overlay } } : busy };
+  const retagged = await retagSnapshot(last, tagging, signal);
+  const reused = retagged && { last: { snapshot: last.snapshot, overlay: last.overlay } };
+  return { retagged, busy: { ...busy, ...reused } };
 }
 
 const isRecent = (copy: EarlierCopy | undefined, now: Instant): boolean =>

@@ -9,7 +9,7 @@ import {
   instant,
   laterBy,
   millis,
-  parseDuration,
+  rpoOf,
   toRfc3339,
 } from '../../../../domain/base/time.ts';
 import { bytesOf, type MoverDemand } from '../../../../domain/data/mover/admission.ts';
@@ -115,7 +115,7 @@ const isHeld = (one: Assignment, { locked }: CopyContext): boolean =>
   one.surveyed.isQuiesced || locked?.has(keyOf(one)) === true;
 
 function occasionOf({ spec }: CopyContext): Occasion {
-  const copies = { kind: 'Copies', rpo: parseDuration(spec.objectives.rpo) } as const;
+  const copies = { kind: 'Copies', rpo: rpoOf(spec) } as const;
   return longestWait(copies) === undefined ? { kind: 'Lock' } : copies;
 }
 
@@ -205,7 +205,7 @@ async function copyAll(
         all: [...(pass.snapshots?.taken.values() ?? [])],
       };
 
-    const deadline = laterBy(earlier?.instant ?? pass.at, parseDuration(spec.objectives.rpo) ?? millis(0));
+    const deadline = laterBy(earlier?.instant ?? pass.at, rpoOf(spec));
     const lastNode = lastNodeOf(volume, context);
     const requested = requestedExclusions(keyText(claim.metadata), spec.replication.volumes);
     const exclude = [...new Set([...requested, ...properties.serverFolders])];

@@ -91,17 +91,16 @@ export async function surveyRepository(
 /**
  * Gives a recovery point its own snapshot of an earlier one's files. Pre-filled volumes recognise a copy by that ID, and
  * a prune by its tag. Call it with the repository's lock.
- * @returns the new ID, or undefined if the snapshot is gone or unreadable. @throws StoreError
+ * @returns the new ID and a function that stores it, or undefined if the snapshot is gone or unreadable. @throws StoreError
  */
 export async function retagSnapshot(
   { repository, snapshot }: Pick<ResticCopy, 'repository' | 'snapshot'>,
   { point, opened, store }: Survey & Pick<MoverDeps, 'store'> & { readonly point: string },
   signal: AbortSignal,
-): Promise<string | undefined> {
+): Promise<{ readonly id: string; readonly save: () => Promise<unknown> } | undefined> {
   const file = await readIntact(store, snapshotKey(repository, snapshot), signal);
   const own = file && opened?.retagged(file, point);
-  if (own !== undefined) await store.put(snapshotKey(repository, sha256(own)), own, signal);
-  return own && sha256(own);
+  return own && { id: sha256(own), save: () => store.put(snapshotKey(repository, sha256(own)), own, signal) };
 }
 
 /** Adds the cheap key if it is missing. @returns undefined if no key opens the repository. @throws StoreError */

@@ -177,7 +177,7 @@ async function perform(
       await removeOne(region, action.pod, signal);
       return { kind: 'waiting', message: action.message };
     case 'AwaitPodDeletion':
-      return { kind: 'waiting', message: 'waiting for the previous mover Pod to end' };
+      return { kind: 'waiting', message: 'waiting for the previous mover Pod to end', isQueued: true };
     case 'AdoptSnapshot':
       await patchOne(region, action.journal, { metadata: { annotations: action.annotations } }, signal);
       return undefined;

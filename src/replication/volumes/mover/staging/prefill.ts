@@ -1,13 +1,6 @@
 /** Keeps the staging volumes of a scenario at its newest recovery point: between captures, and in a planned move. */
 import type { KubeObject } from '../../../../api/object.ts';
-import {
-  between,
-  fromRfc3339,
-  laterBy,
-  millis,
-  parseDuration,
-  seconds,
-} from '../../../../domain/base/time.ts';
+import { between, fromRfc3339, laterBy, millis, rpoOf, seconds } from '../../../../domain/base/time.ts';
 import { whyUnmountable } from '../../../../domain/data/mover/disk-format.ts';
 import { explainFailure } from '../../../../domain/data/mover/pod.ts';
 import { earlierRepositories } from '../../../../domain/data/mover/repository.ts';
@@ -23,6 +16,7 @@ import type { PointVolume } from '../../../../domain/objects/point-format/point.
 import type { Keyring } from '../../../../domain/objects/point-format/recovery-key.ts';
 import { listOf, MAX_PARALLEL_REQUESTS } from '../../../../system/kube/requests.ts';
 import { PVCS } from '../../../../system/kube/resource-types.ts';
+import { sharedReads } from '../../../../system/kube/shared-read.ts';
 import { inParallel } from '../../../../system/runtime/parallel.ts';
 import type { ComparisonRequest } from '../../../engine.ts';
 import { missingSnapshot, readHealth } from '../../../points/repositories.ts';
@@ -78,11 +72,10 @@ export async function prefill(
         restic,
         volumes: spec.replication.volumes,
         purpose: 'Refresh',
-        rpo: hasSpare(source.claim, spec.replication.volumes)
-          ? undefined
-          : parseDuration(spec.objectives.rpo),
+        rpo: hasSpare(source.claim, spec.replication.volumes) ? undefined : rpoOf(spec),
         copiedAt: fromRfc3339(source.instant ?? point.manifest.capturedAt),
         rolledBackAt,
+        placements: sharedReads<string | undefined>(mover.clock),
         reread: {
           since: mover.clock.now(),
           period: checkPeriodOf(spec.replication.volumes),
@@ -91,10 +84,7 @@ export async function prefill(
         },
         lastGood: keepsVolumes ? lastGoodPoint(guard, source.claim) : keptPoints(guard).at(-1),
       } as const;
-      const deadline = laterBy(
-        fromRfc3339(source.instant ?? '') ?? mover.clock.now(),
-        parseDuration(spec.objectives.rpo) ?? millis(0),
-      );
+      const deadline = laterBy(fromRfc3339(source.instant ?? '') ?? mover.clock.now(), rpoOf(spec));
       return withChosenVolume(staging, hasSpare(source.claim, staging.volumes), signal)
         .then((chosen) => withRelatedLoss(chosen, guard, signal))
         .then(async (chosen) => [source, await refresh(chosen, access, deadline, signal)] as const);
@@ -191,8 +181,8 @@ async function refresh(
           const limit = state.isProgressing === true ? REPORT_EVERY : PAUSE_DURING_START;
           await watch.pause(state.awaitedPod, { age, limit }, signal);
         } else {
-          const backoff =
-            state.kind === 'waiting' && state.isQueued ? Math.min(age / 2, PAUSE_DURING_START) : 0;
+          const isQueued = state.kind === 'waiting' && state.isQueued;
+          const backoff = isQueued ? Math.min(seconds(1) + age / 2, PAUSE_DURING_START) : 0;
           await mover.clock.sleep(millis(Math.max(pauseAfter(age), backoff)), signal);
         }
       }

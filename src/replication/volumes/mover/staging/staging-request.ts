@@ -3,6 +3,7 @@
 import type { Millis } from '../../../../domain/base/time.ts';
 import type { StagingGoal } from '../../../../domain/data/mover/staging-action.ts';
 import type { Reread } from '../../../../domain/data/mover/volume-evidence.ts';
+import type { KeyedRead } from '../../../../system/kube/shared-read.ts';
 import type { FillRequest } from '../../../engine.ts';
 import type { PointOwner } from '../../kinds.ts';
 import type { MoverDeps } from '../access.ts';
@@ -23,6 +24,8 @@ export interface Staging
   readonly aside?: string | undefined;
   /** For a refresh: the next one follows within this time. */
   readonly rpo?: Millis | undefined;
+  /** For a refresh: its recent answers to why a volume is in the wrong place. */
+  readonly placements?: KeyedRead<string, string | undefined>;
   readonly isPlannedMove?: boolean | undefined;
   readonly execution?: string | undefined;
 }

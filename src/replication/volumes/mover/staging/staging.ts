@@ -4,6 +4,7 @@
  */
 import { arrayAt, fieldsAt, omit, textAt } from '../../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../../api/object.ts';
+import { seconds } from '../../../../domain/base/time.ts';
 import { bytesOf, poolOf } from '../../../../domain/data/mover/admission.ts';
 import {
   FILLING_ANNOTATION,
@@ -186,6 +187,9 @@ export function whyOutdated(staged: KubeObject, staging: Staging): string | unde
 
 const RESIZED = 'the PVC was resized';
 
+/** The check lists the region's nodes and volumes, so it is not repeated for each poll of an unchanged PVC. */
+const PLACEMENT_LIFETIME = seconds(10);
+
 /**
  * Why the application could not use this staging volume, so that it must be replaced.
  * @param successor the PVC that is to replace it
@@ -232,11 +236,15 @@ export async function whyUnsuitable(
   if (hasNoRoom(staged, staging)) return 'no node that reaches its volume has room for a Pod';
   const selected = staged.metadata.annotations?.[SELECTED_NODE];
   const place = volume ?? (selected === undefined || purpose !== 'Refresh' ? undefined : volumeOn(selected));
-  if (place !== undefined && (await isOutOfReach(place, mayGetNode(staged, staging), staging, signal)))
-    return `no node for the workload of ${objectKey(claim)} reaches its volume`;
-  return volume !== undefined && (await conflictsWithOthers(staged, volume, staging, signal))
-    ? `the workload of ${objectKey(claim)} could not use its volume together with the others`
-    : undefined;
+  const whyMisplaced = async (until: AbortSignal): Promise<string | undefined> => {
+    if (place !== undefined && (await isOutOfReach(place, mayGetNode(staged, staging), staging, until)))
+      return `no node for the workload of ${objectKey(claim)} reaches its volume`;
+    return volume !== undefined && (await conflictsWithOthers(staged, volume, staging, until))
+      ? `the workload of ${objectKey(claim)} could not use its volume together with the others`
+      : undefined;
+  };
+  const key = [staged.metadata.name, staged.metadata.resourceVersion, volume?.metadata.name].join();
+  return staging.placements?.(key, PLACEMENT_LIFETIME, signal, whyMisplaced) ?? whyMisplaced(signal);
 }
 
 /**
