@@ -24,7 +24,7 @@ export type AgentConfig = z.infer<typeof agentConfig>;
 export const fenceOrder = z.object({
   scenario: z.object({ namespace: z.string(), name: z.string() }),
   move: placement
-    .pick({ epoch: true, execution: true, startedAt: true, active: true })
+    .pick({ epoch: true, execution: true, startedAt: true, active: true, closedAt: true })
     .extend({ left: placement.shape.active }),
   /** The agent's challenge while the move runs, and its term afterwards. Absent: only check an existing fence. */
   token: z.string().optional(),
@@ -38,7 +38,10 @@ export const agentPing = z.object({ nonce: z.string() });
 
 const orderResult = z.object({
   scenario: z.string(),
-  epoch: z.int(),
+  /** The move's epoch and start. */
+  move: z.string(),
+  /** How many workloads and PVCs the fence lists. */
+  members: z.int(),
   /** `Unconfirmed`: waiting would not stop the remaining Pods. `Removed`: someone has deleted the fence. */
   state: z.enum(['Stopping', 'Fenced', 'Unconfirmed', 'Removed']),
   message: z.string(),
@@ -49,7 +52,7 @@ export type OrderResult = z.infer<typeof orderResult>;
 /** It is written only when it changes, because a versioned bucket keeps every version. */
 export const agentReport = z.object({
   term: z.string(),
-  /** Valid only while this process reads the bucket without a break. */
+  /** Valid only in this term, and while this process reads its orders without a break. */
   challenge: z.string(),
   /** The nonce of the last ping. */
   echo: z.string().optional(),

@@ -230,7 +230,7 @@ export function createReconcilers(
     leftovers: unless(foreign?.region, leftoversReconciler({ ...common, clusters })),
     agents: unless(
       foreign?.region,
-      agentSupervisor({ ...common, clusters, place: bucket, secrets, random, conditions: agents }),
+      agentSupervisor({ ...common, clusters, place: bucket, stores, secrets, random, conditions: agents }),
     ),
     executions: drExecutionReconciler({
       isForeign: foreign?.execution,

@@ -7,6 +7,87 @@ interface Safeguard {
 }
 
 export const SAFEGUARDS: Record<string, Safeguard> = {
+  'self-fence': {
+    description: "Waiting for the source's fence agent before a failover starts the application",
+    edits: [
+      {
+        file: 'src/controllers/dr-execution/steps/self-fence.ts',
+        from: "if (hasSucceeded(steps, 'Close'))",
+        to: 'if (true)',
+      },
+    ],
+  },
+  'late-writes': {
+    description: 'Counting the writes of a source that seemed lost until it has fenced itself',
+    edits: [
+      { file: 'src/domain/executions/report/report-loss.ts', from: 'wasRunning ? undefined : ', to: '' },
+      {
+        file: 'src/domain/executions/report/report-loss.ts',
+        from: 'writesEndOf(region, now, declaredAt)',
+        to: 'writesEndOf(region, now, declaredAt) ?? declaredAt',
+      },
+    ],
+  },
+  'standing-order': {
+    description: 'Ordering a region that is unreachable after a move to fence itself',
+    edits: [
+      {
+        file: 'src/controllers/dr-scenario/fencing/standing-order.ts',
+        from: 'wanted.mayOrder &&',
+        to: 'false &&',
+      },
+    ],
+  },
+  'order-doubt': {
+    description: 'Giving no order that the operator would not carry out itself',
+    edits: [
+      {
+        file: 'src/domain/executions/fencing/next-action.ts',
+        from: 'doubt === undefined && agentAnswer',
+        to: 'agentAnswer',
+      },
+    ],
+  },
+  'order-token': {
+    description: 'Obeying only an order that quotes a current token',
+    edits: [
+      {
+        file: 'src/domain/executions/fencing/orders.ts',
+        from: 'token === order.token',
+        to: 'order.token !== undefined',
+      },
+    ],
+  },
+  'order-signature': {
+    description: "Verifying the signatures of a fence agent's files",
+    edits: [
+      {
+        file: 'src/replication/points/record-file.ts',
+        from: 'return signer < 0',
+        to: "return signer < 0 && !signature.payloadType.includes('fence-order')",
+      },
+    ],
+  },
+  'obeyed-once': {
+    description: 'Writing the fence of an order only once',
+    edits: [
+      {
+        file: 'src/domain/executions/fencing/orders.ts',
+        from: 'obeyed === moveIdOf(order.move) || ',
+        to: '',
+      },
+    ],
+  },
+  'agent-evidence': {
+    description: 'Counting a region as fenced only once its agent has confirmed that',
+    edits: [
+      {
+        file: 'src/domain/executions/fencing/next-action.ts',
+        from: 'answer === undefined ? run.placement?.closedAt !== undefined : ',
+        to: 'answer === undefined || ',
+      },
+    ],
+  },
   rollback: {
     description: 'Rolling back a planned move that fails before DNS is switched',
     edits: [{ file: 'src/domain/records/journal/rollback.ts', from: 'needed.every(', to: 'needed.some(' }],

@@ -36,6 +36,8 @@ const setupSchema = z.strictObject({
   movers: z.enum(['waiting', 'unattached']).default('waiting'),
   /** A planned move reads `large` volumes ahead. With `many`, they also get overlays. Only stored sequences and sweeps choose them. */
   files: z.enum(['small', 'large', 'many']).default('small'),
+  /** With `missing`, the regions have an earlier chart, without a fence agent. */
+  agents: z.enum(['running', 'missing']).default('running'),
   operators: z.enum(['one', 'sharded']).default('one'),
   /** With `identity`, the regions trust short-lived tokens, and the operator has no kubeconfig Secrets. */
   credentials: z.enum(['stored', 'identity']).default('stored'),

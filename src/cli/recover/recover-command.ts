@@ -243,12 +243,9 @@ async function recover(recovery: Recovery, options: RecoverOptions, cli: CliCont
     return problem(
       `the recovery has ended, but the cluster no longer has ${firstFew(missing, 3)}. ${RESTART_HINT}`,
     );
-  const isOrdered = await leaveOrder(
-    recovery,
-    emergencyPlacement({ ...execution, status: followed.execution.status }),
-    spec,
-    cli,
-  );
+  // The application may have returned to its source since an earlier recovery.
+  const placement = emergencyPlacement({ ...execution, status: followed.execution.status });
+  const isOrdered = (!isDone || live !== undefined) && (await leaveOrder(recovery, placement, spec, cli));
   const text = `\n${describeEnd(withoutDnsClaim(followed.execution, spec), 'text')}\n${await nextSteps(spec, { cluster: target, isOrdered }, followed.execution, cli)}`;
   return phase === 'Succeeded'
     ? done(text)

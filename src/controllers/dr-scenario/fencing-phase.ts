@@ -50,8 +50,8 @@ export async function reconcileFencing(
     standing?.state === 'TakenOver'
       ? undefined
       : fencingRequestOf(gathered, records, inheritsFences(gathered, standing), unverified);
-  const answer = standingOrders.start(key, orderRequestOf(gathered, own))?.result;
-  const request = own && { ...own, answer };
+  const orders = standingOrders.start(key, orderRequestOf(gathered, own, fencing.resultOf(key)));
+  const request = own && { ...own, answer: orders?.result };
   const fences = fencing.start(key, request);
   const located = withRecordProblem(
     fencingView(gathered, request, fences, guardFences(key, gathered, context)),
@@ -69,7 +69,9 @@ export async function reconcileFencing(
   const isChecked = (): boolean => request === undefined || fencing.hasChecked(request);
   const isDeleted = object.metadata.deletionTimestamp !== undefined;
   if (isDeleted || view.hasReversed) resetReplication(key, context);
-  if (isDeleted) return { kind: 'stop', next: await finalizeScenario(view, isChecked(), context, signal) };
+  const mayHaveOrder = view.fence?.kind === 'PreviousUnreachable' && orders?.isWithdrawn !== true;
+  const isDone = (): boolean => isChecked() && !mayHaveOrder;
+  if (isDeleted) return { kind: 'stop', next: await finalizeScenario(view, isDone(), context, signal) };
 
   // The fence reconciler queues the scenario as soon as it has read them.
   if (mustLocate && !isChecked())

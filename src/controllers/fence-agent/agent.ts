@@ -9,17 +9,19 @@ import { parseJson, textAt } from '../../api/fields.ts';
 import { scenarioLabel } from '../../api/ownership.ts';
 import type { Placement } from '../../api/v1alpha1/placement.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
-import { between, seconds, type Tick } from '../../domain/base/time.ts';
+import { between, instant, seconds, type Tick } from '../../domain/base/time.ts';
 import { areOnLostNodes, nodesLostBefore } from '../../domain/executions/fencing/lost-nodes.ts';
 import {
   AGENT_POLL_INTERVAL,
+  isAnswerTo,
   judgeOrder,
+  memberCount,
   moveIdOf,
   placementOf,
 } from '../../domain/executions/fencing/orders.ts';
 import { AGENT_SECRET } from '../../domain/objects/own-names.ts';
 import { SOURCE_STEP_LIMIT } from '../../domain/records/journal/pacing.ts';
-import { type Mailbox, mailboxOf, newToken } from '../../recovery/fencing/agent-mailbox.ts';
+import { mailboxOf, newToken } from '../../recovery/fencing/agent-mailbox.ts';
 import { type FenceTarget, fenceRegion, readFence } from '../../recovery/fencing/fence.ts';
 import { describeIsolated, isolatedPods } from '../../recovery/fencing/isolate-pods.ts';
 import { livePods } from '../../recovery/fencing/stop-pods.ts';
@@ -43,12 +45,12 @@ export interface AgentDeps extends Deps<'clock' | 'log' | 'platforms'> {
 }
 
 interface Memory {
-  challenge: string;
-  listedAt?: Tick;
-  opened?: { readonly text: string; readonly store: Store };
+  nonce: string;
+  readAt?: Tick;
+  opened?: { readonly text: string; readonly store: Store; readonly cluster: Cluster };
   published?: AgentReport;
   /** By scenario. */
-  readonly results: Map<string, { readonly result: OrderResult; readonly at: Tick }>;
+  results: Map<string, { readonly result: OrderResult; readonly at: Tick }>;
 }
 
 const STOPPING_INTERVAL = seconds(1);
@@ -61,7 +63,7 @@ const ORDERS_AT_ONCE = 8;
 /** Runs until `signal` aborts. @throws its reason */
 export async function runFenceAgent(deps: AgentDeps, signal: AbortSignal): Promise<never> {
   const { clock, log } = deps;
-  const memory: Memory = { challenge: newToken(deps.random), results: new Map() };
+  const memory: Memory = { nonce: newToken(deps.random), results: new Map() };
   let last: string | undefined;
   for (;;) {
     const answer = await answerWithin(clock, ROUND_TIMEOUT, signal, (bounded) => poll(memory, deps, bounded));
@@ -88,22 +90,34 @@ async function poll(memory: Memory, deps: AgentDeps, signal: AbortSignal): Promi
   if (config === undefined || config.cluster !== (await readClusterUid(deps.cluster, signal)))
     return 'waiting for the operator to connect this cluster to a bucket';
   const text = JSON.stringify([config.store, config.secrets]);
-  if (memory.opened?.text !== text)
-    memory.opened = { text, store: deps.openStore(config.store, async (name) => config.secrets[name]) };
-  const { store } = memory.opened;
+  if (memory.opened?.text !== text) {
+    const store = deps.openStore(config.store, async (name) => config.secrets[name]);
+    memory.opened = { text, store, cluster: { ...deps.cluster, name: config.region } };
+  }
+  const { store, cluster } = memory.opened;
   const mailbox = mailboxOf(store, config.cluster, config.key);
   const { labels, nonce } = await mailbox.list(signal);
-  if (between(memory.listedAt ?? clock.tick(), clock.tick()) > MAX_BREAK)
-    memory.challenge = newToken(deps.random);
-  memory.listedAt = clock.tick();
-  for (const label of memory.results.keys()) if (!labels.includes(label)) memory.results.delete(label);
+  const found = await inParallel(labels, ORDERS_AT_ONCE, async (label) => {
+    const order = await mailbox.readOrder(label, signal);
+    return order ? [{ order, fence: await readFence({ cluster, scenario: order.scenario }, signal) }] : [];
+  });
+  if (between(memory.readAt ?? clock.tick(), clock.tick()) > MAX_BREAK) memory.nonce = newToken(deps.random);
+  memory.readAt = clock.tick();
 
-  const cluster = { ...deps.cluster, name: config.region };
-  const round = { ...deps, cluster, memory, mailbox, secret, tokens: [config.term, memory.challenge] };
-  const accepted = await inParallel(labels, ORDERS_AT_ONCE, (label) => accept(label, round, signal));
+  const challenge = `${config.term}.${memory.nonce}`;
+  const round = {
+    ...deps,
+    cluster,
+    memory,
+    secret,
+    earlier: memory.results,
+    tokens: [config.term, challenge],
+  };
+  memory.results = new Map();
+  const accepted = await inParallel(found.flat(), ORDERS_AT_ONCE, (one) => accept(one, round, signal));
   const publish = async (): Promise<void> => {
     const results = [...memory.results.values()].map(({ result }) => result);
-    const report = { term: config.term, challenge: memory.challenge, echo: nonce, results };
+    const report = { term: config.term, challenge, echo: nonce, results };
     if (!isDeepStrictEqual(report, memory.published)) await mailbox.publish(report, signal);
     memory.published = report;
   };
@@ -118,53 +132,58 @@ async function poll(memory: Memory, deps: AgentDeps, signal: AbortSignal): Promi
 
 interface Round extends AgentDeps {
   readonly memory: Memory;
-  readonly mailbox: Mailbox;
+  /** The results of the last round. */
+  readonly earlier: Memory['results'];
   /** Its other keys are the moves that the agent has obeyed, by scenario. */
   readonly secret: unknown;
   readonly tokens: readonly string[];
 }
 
-interface Accepted {
+interface Ordered {
   readonly order: FenceOrder;
-  /** The operator's own fence for this move is never replaced. */
-  readonly existing: Placement | undefined;
+  readonly fence: Placement | undefined;
+}
+type Finding = Pick<OrderResult, 'state' | 'message' | 'spared'>;
+
+function earlierResult({ scenario, move }: FenceOrder, { earlier }: Round) {
+  const known = earlier.get(scenarioLabel(scenario));
+  return known && isAnswerTo(known.result, move) ? known : undefined;
 }
 
-function note(order: FenceOrder, found: Omit<OrderResult, 'scenario' | 'epoch'>, round: Round): void {
-  const result = { scenario: scenarioLabel(order.scenario), epoch: order.move.epoch, ...found };
-  if (round.memory.results.get(result.scenario)?.result.state !== result.state)
-    round.log.info({ scenario: result.scenario, epoch: result.epoch }, result.message);
+function note(order: FenceOrder, found: Finding, round: Round): void {
+  const about = { scenario: scenarioLabel(order.scenario), move: moveIdOf(order.move) };
+  if (earlierResult(order, round)?.result.state !== found.state) round.log.info(about, found.message);
+  const result = { ...about, members: memberCount(order.move), ...found };
   round.memory.results.set(result.scenario, { result, at: round.clock.tick() });
 }
 
 /** Once this is stored, the order never writes a fence again, so an administrator can remove it. @throws KubeError */
 async function markObeyed(order: FenceOrder, { cluster, secret }: Round, signal: AbortSignal): Promise<void> {
-  const [key, id] = [scenarioLabel(order.scenario), moveIdOf(order)];
+  const [key, id] = [scenarioLabel(order.scenario), moveIdOf(order.move)];
   if (decoded(secret, key) !== id)
     await cluster.mergePatch(SECRETS, AGENT_SECRET, { data: { [key]: btoa(id) } }, signal);
 }
 
-/** @throws KubeError, StoreError */
-async function accept(label: string, round: Round, signal: AbortSignal): Promise<readonly Accepted[]> {
+/** @returns the order if it is due, with the fence that its move has already written. @throws KubeError */
+async function accept({ order, fence }: Ordered, round: Round, signal: AbortSignal): Promise<Ordered[]> {
   const { cluster, memory, clock, tokens } = round;
-  const known = memory.results.get(label);
-  if (known && known.result.state !== 'Stopping' && between(known.at, clock.tick()) < RECHECK_INTERVAL)
-    return [];
-  const order = await round.mailbox.readOrder(label, signal);
-  if (known?.result.epoch !== order?.move.epoch) memory.results.delete(label);
-  if (order === undefined) return [];
-  const fence = await readFence({ cluster, scenario: order.scenario }, signal);
+  const [label, known] = [scenarioLabel(order.scenario), earlierResult(order, round)];
   const obeyed = decoded(round.secret, label);
   const verdict = judgeOrder(order, { region: cluster.name, tokens, fence, obeyed });
   if (verdict === 'keep' || verdict === 'outdated') await markObeyed(order, round, signal);
   if (verdict === 'removed') note(order, { state: 'Removed', message: 'its fence was removed' }, round);
-  if (verdict === 'ignore' || verdict === 'outdated') memory.results.delete(label);
   if (verdict !== 'fence' && verdict !== 'keep') return [];
-  if (verdict === 'fence') note(order, { state: 'Stopping', message: `fencing ${cluster.name}` }, round);
-  return [{ order, existing: verdict === 'keep' ? fence : undefined }];
+  if (verdict === 'fence') {
+    note(order, { state: 'Stopping', message: `fencing ${cluster.name}` }, round);
+    return [{ order, fence: undefined }];
+  }
+  if (known === undefined || known.result.state === 'Removed') return [{ order, fence }];
+  memory.results.set(label, known);
+  const isDue = known.result.state === 'Stopping' || between(known.at, clock.tick()) >= RECHECK_INTERVAL;
+  return isDue ? [{ order, fence }] : [];
 }
 
-async function obey(accepted: Accepted, round: Round, signal: AbortSignal): Promise<void> {
+async function obey(accepted: Ordered, round: Round, signal: AbortSignal): Promise<void> {
   const outcome = await outcomeOf(enforce(accepted, round, signal), signal);
   const found =
     outcome.kind === 'done' ? outcome.value : { state: 'Stopping' as const, message: outcome.error.message };
@@ -172,29 +191,26 @@ async function obey(accepted: Accepted, round: Round, signal: AbortSignal): Prom
 }
 
 /** @throws KubeError, DeadlineExceededError */
-async function enforce(
-  { order, existing }: Accepted,
-  round: Round,
-  signal: AbortSignal,
-): Promise<Omit<OrderResult, 'scenario' | 'epoch'>> {
+async function enforce({ order, fence }: Ordered, round: Round, signal: AbortSignal): Promise<Finding> {
   const { cluster } = round;
-  const { scenario, settings } = order;
+  const { scenario, settings, move } = order;
   const place: FenceTarget = { cluster, scenario, settings, stepTimeout: SOURCE_STEP_LIMIT };
-  const placement = existing ?? placementOf(order);
-  const side = await withSpared(
-    placement.left ?? order.move.left,
-    { place, spec: order, deps: round },
-    signal,
-  );
+  // The operator's own fence for this move only gains members.
+  const left = fence?.left && memberCount(fence) >= memberCount(move) ? fence.left : move.left;
+  const placement = { ...(fence ?? placementOf(order)), left };
+  const side = await withSpared(left, { place, spec: order, deps: round }, signal);
   // A failback may have unfenced the region since the fence was checked, and the listed Pods may be its own.
   const beforeStop = async (): Promise<void> => {
     if ((await readFence(place, signal))?.epoch !== placement.epoch)
       throw new KubeError('Conflict', 'the fence has changed', { cluster: cluster.name });
   };
-  const options = { mustExist: existing !== undefined, beforeStop };
+  const options = { mustExist: fence !== undefined, beforeStop };
   const { kind, message } = await fenceRegion(place, placement, side, signal, options);
   await markObeyed(order, round, signal);
-  const lost = nodesLostBefore((await cluster.list(NODES, {}, signal)).items, round.clock.now());
+  // Each node that is lost before the confirmation counts, whatever the clocks say. A later one ran no Pod.
+  const isConfirmed = kind === 'done' && earlierResult(order, round)?.result.state === 'Fenced';
+  const nodes = isConfirmed ? [] : (await cluster.list(NODES, {}, signal)).items;
+  const lost = nodesLostBefore(nodes, instant(Infinity));
   const pods = kind === 'done' || lost.length === 0 ? [] : await livePods(cluster, side, signal);
   if (kind !== 'done' && !areOnLostNodes(pods, lost)) return { state: 'Stopping', message };
   if (lost.length > 0)

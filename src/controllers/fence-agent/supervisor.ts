@@ -1,12 +1,14 @@
 /**
  * The operator's side of each region's fence agent. It renews the agent's Secret, and pings the agent through the bucket:
- * rarely while the region is reachable, and often while it is not, because a failover then relies on the answer.
+ * rarely while the region is healthy, and often while it is not, because a failover then relies on the answer.
  */
 import type { AgentConfig } from '../../api/fence-agent.ts';
 import { type Fields, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
+import { drScenarioKind } from '../../api/v1alpha1/dr-scenario.ts';
 import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
 import { parseResource } from '../../api/v1alpha1/parse.ts';
+import type { RegionHealthReason } from '../../api/v1alpha1/reasons/region-health.ts';
 import { regionHealthKind } from '../../api/v1alpha1/region-health.ts';
 import { findCondition } from '../../domain/base/conditions.ts';
 import { between, minutes, seconds, type Tick } from '../../domain/base/time.ts';
@@ -26,6 +28,7 @@ import type { Random } from '../../system/runtime/backoff.ts';
 import { regionCredentials } from '../../system/store/region-credentials.ts';
 import type { SecretReader } from '../../system/store/secrets.ts';
 import { requiredKey, type Store } from '../../system/store/store.ts';
+import type { Stores } from '../../system/store/stores.ts';
 import type { Deps } from '../deps.ts';
 import { answerWithin } from '../optional-read.ts';
 import { type Update, update } from '../region-health/access-conditions.ts';
@@ -33,6 +36,7 @@ import { type Update, update } from '../region-health/access-conditions.ts';
 export interface SupervisorDeps extends Deps<'watched' | 'clock' | 'agentStore'> {
   readonly clusters: Pick<Clusters, 'region'>;
   readonly place: StoreSpec | undefined;
+  readonly stores: Pick<Stores, 'at'>;
   readonly secrets: SecretReader;
   readonly random: Random;
   /** The `SelfFencing` condition by region, which the RegionHealth's reconciler publishes. */
@@ -41,32 +45,24 @@ export interface SupervisorDeps extends Deps<'watched' | 'clock' | 'agentStore'>
 
 interface Contact {
   /** Forgotten when the region is unreachable, so that its return voids all orders at once. */
-  renewedAt?: Tick | undefined;
-  ping?: { readonly nonce: string; readonly at: Tick; readonly isAnswered?: true } | undefined;
+  renewed?: { readonly cluster: string; readonly at: Tick } | undefined;
+  ping?: Readonly<{ nonce: string; at: Tick; isTroubled: boolean; isAnswered: boolean }> | undefined;
 }
 
 const RENEWAL_INTERVAL = minutes(10);
 /** The credentials must outlast a lost operator. A store shortens this to its own limit. */
 const CREDENTIALS_LIFE = minutes(7 * 24 * 60);
-const CUT_OFF_PING_INTERVAL = seconds(30);
+const TROUBLED_PING_INTERVAL = seconds(30);
 const INTERVAL = seconds(3);
 const RETRY_DELAY = seconds(15);
 const TIMEOUT = seconds(10);
 
 const SELF_FENCING = 'SelfFencing';
-const NO_BUCKET = update(
-  SELF_FENCING,
-  'False',
-  'NoBucket',
-  'the installation has no bucket for fence orders',
-);
-const MISSING = update(SELF_FENCING, 'False', 'AgentMissing', 'the region has no fence agent');
-const SILENT = update(
-  SELF_FENCING,
-  'False',
-  'AgentSilent',
-  'the fence agent does not answer through the bucket',
-);
+const lacking = (reason: RegionHealthReason, why: string) => update(SELF_FENCING, 'False', reason, why);
+const NO_BUCKET = lacking('NoBucket', 'the installation has no bucket for fence orders');
+const MISSING = lacking('AgentMissing', 'the region has no fence agent');
+const SILENT = lacking('AgentSilent', 'the fence agent does not answer through the bucket');
+const NO_KEY = lacking('AgentUnchecked', 'the fence agent needs a key: set volumes.mover.credentialsSecret');
 const WATCHING = update(SELF_FENCING, 'True', 'AgentWatching', 'the fence agent answers through the bucket');
 
 /** The reconciler's keys are region names. */
@@ -107,71 +103,77 @@ async function check(
 ): Promise<Update | undefined> {
   const { clock, store } = deps;
   const { name: region } = health.metadata;
-  const { clusterUid: cluster, otherClusterUid, conditions } = parseResource(health, regionHealthKind).status;
+  const { status } = parseResource(health, regionHealthKind);
+  const { clusterUid: cluster, verdict } = status;
+  if (status.absent) return MISSING;
   if (cluster === undefined) return undefined;
   const access = deps.clusters.region(region);
   const isReachable =
-    findCondition(conditions, 'Reachable')?.status === 'True' && otherClusterUid === undefined;
-  const ageOf = (tick: Tick | undefined): number =>
-    tick === undefined ? Infinity : between(tick, clock.tick());
-  if (!isReachable || access.kind === 'unavailable') {
-    const isNews = contact.renewedAt !== undefined || contact.ping === undefined;
-    const isDue = contact.ping?.isAnswered && ageOf(contact.ping.at) >= CUT_OFF_PING_INTERVAL;
-    if (isNews || isDue) [contact.ping, contact.renewedAt] = [undefined, undefined];
-  } else if (ageOf(contact.renewedAt) >= RENEWAL_INTERVAL) {
-    if ((await access.cluster.get(SECRETS, AGENT_SECRET, signal)) === undefined) return MISSING;
-    const config = Buffer.from(JSON.stringify(await configFor(region, cluster, deps, signal))).toString(
-      'base64',
-    );
-    await access.cluster.mergePatch(SECRETS, AGENT_SECRET, { data: { config } }, signal);
-    [contact.ping, contact.renewedAt] = [undefined, clock.tick()];
+    findCondition(status.conditions, 'Reachable')?.status === 'True' && status.otherClusterUid === undefined;
+  const ageOf = (tick: Tick): number => between(tick, clock.tick());
+  if (!isReachable || access.kind === 'unavailable') contact.renewed = undefined;
+  else if (contact.renewed?.cluster !== cluster || ageOf(contact.renewed.at) >= RENEWAL_INTERVAL) {
+    const secret = await access.cluster.get(SECRETS, AGENT_SECRET, signal);
+    if (secret === undefined) return MISSING;
+    const wanted = await configFor(region, cluster, deps, signal);
+    const config = wanted ? Buffer.from(JSON.stringify(wanted)).toString('base64') : null;
+    if (config ?? textAt(secret, 'data', 'config'))
+      await access.cluster.mergePatch(SECRETS, AGENT_SECRET, { data: { config } }, signal);
+    if (config === null) return NO_KEY;
+    [contact.ping, contact.renewed] = [undefined, { cluster, at: clock.tick() }];
   }
-  if (contact.ping?.isAnswered) return WATCHING;
+  // An API server can outlive the nodes, and with them the agent.
+  const isTroubled = contact.renewed === undefined || verdict !== 'Healthy';
+  const { ping: last } = contact;
+  const isOld = last?.isTroubled !== isTroubled || (isTroubled && ageOf(last.at) >= TROUBLED_PING_INTERVAL);
+  if (last?.isAnswered && !isOld) return WATCHING;
+  const ping =
+    last === undefined || last.isAnswered ? { nonce: newToken(deps.random), at: clock.tick() } : last;
   const agent = await findAgent(store, cluster, signal);
-  if (contact.ping === undefined) {
-    const key = agentKey(await requiredKey(store, signal), cluster);
-    const mailbox = (contact.renewedAt === undefined && agent?.mailbox) || mailboxOf(store, cluster, key);
-    const nonce = newToken(deps.random);
-    await mailbox.ping(nonce, signal);
-    contact.ping = { nonce, at: clock.tick() };
-  }
-  if (agent?.report.echo !== contact.ping.nonce)
-    return ageOf(contact.ping.at) > MAX_AGENT_SILENCE ? SILENT : undefined;
-  contact.ping = { ...contact.ping, isAnswered: true };
-  return WATCHING;
+  const isAnswered = agent?.report.echo === ping.nonce;
+  // A region that is cut off keeps its key. `antipode recover` may have replaced an unanswered ping.
+  const key = agentKey(await requiredKey(store, signal), cluster);
+  const mailbox = (contact.renewed === undefined && agent?.mailbox) || mailboxOf(store, cluster, key);
+  if (!isAnswered) await mailbox.ping(ping.nonce, signal);
+  contact.ping = { ...ping, isTroubled, isAnswered };
+  if (isAnswered) return WATCHING;
+  return ageOf(ping.at) > MAX_AGENT_SILENCE ? SILENT : undefined;
 }
 
-/** A region that a user has given a second key for the movers never gets the operator's own. */
-const secondKeyFor = (region: string, { watched }: CheckDeps): string | undefined =>
-  watched
-    .scenarios()
-    .filter((one) =>
-      ['source', 'recovery'].some((side) => textAt(one, ...ACCEPTED, side, 'region') === region),
-    )
-    .map((one) => textAt(one, ...ACCEPTED, 'replication', 'volumes', 'mover', 'credentialsSecret'))
-    .find((name) => name !== undefined);
-const ACCEPTED = ['status', 'acceptedSpec'] as const;
+/** The keys for the installation's bucket that this region's movers get. Undefined stands for the operator's own. */
+const moverKeysIn = (region: string, { watched, stores, store }: CheckDeps): (string | undefined)[] =>
+  watched.scenarios().flatMap((one) => {
+    const { acceptedSpec: spec, volumes } = parseResource(one, drScenarioKind).status;
+    if (spec?.source.region !== region && spec?.recovery.region !== region) return [];
+    if (stores.at(spec.replication.store) !== store) return [];
+    const name = spec.replication.volumes.mover?.credentialsSecret;
+    return name !== undefined || volumes?.some(({ strategy }) => strategy === 'Mover') ? [name] : [];
+  });
 
-/** @throws KubeError, StoreError */
+/** @returns undefined if the agent would be the first in its region to get the operator's key. @throws KubeError, StoreError */
 async function configFor(
   region: string,
   cluster: string,
   deps: CheckDeps,
   signal: AbortSignal,
-): Promise<AgentConfig> {
+): Promise<AgentConfig | undefined> {
   const { store, secrets, place = {} } = deps;
   const { s3 } = place;
   const { credentialsSecret } = s3 ?? place.azure ?? place.gcs ?? {};
-  const secondKey = secondKeyFor(region, deps);
-  const read = async (name: string | undefined): Promise<Fields | undefined> =>
-    name === undefined ? undefined : secrets(name, signal);
+  const moverKeys = moverKeysIn(region, deps);
+  const secondKey = moverKeys.find((name) => name !== undefined);
+  const read = async (name: string | undefined, ...keys: string[]): Promise<Fields | undefined> => {
+    const data = name && (await secrets(name, signal));
+    return name ? Object.fromEntries(keys.map((key) => [key, textAt(data, key)])) : undefined;
+  };
   const request = { scope: agentScope(cluster), life: CREDENTIALS_LIFE };
-  const issued =
-    s3 && (await regionCredentials({ store, s3, secrets, secondKey }, request, signal)).credentials;
+  const { credentials: issued, expiresAt } = s3
+    ? await regionCredentials({ store, s3, secrets, secondKey }, request, signal)
+    : {};
+  if (credentialsSecret !== undefined && expiresAt === undefined && moverKeys.length === 0) return undefined;
   const credentials = s3
     ? issued && Object.fromEntries(Object.entries(issued).map(([field, text]) => [field, btoa(String(text))]))
-    : await read(secondKey ?? credentialsSecret);
-  const ca = (await read(s3?.caSecret))?.['ca.crt'];
+    : await read(secondKey ?? credentialsSecret, 'accountKey', 'accessToken', 'serviceAccountKey');
   const named = { credentialsSecret: credentials && 'agent' };
   return {
     region,
@@ -181,6 +183,6 @@ async function configFor(
     store: s3
       ? { s3: { ...s3, ...named, caSecret: s3.caSecret && 'agent' } }
       : { azure: place.azure && { ...place.azure, ...named }, gcs: place.gcs && { ...place.gcs, ...named } },
-    secrets: { agent: { ...credentials, 'ca.crt': ca } },
+    secrets: { agent: { ...credentials, ...(await read(s3?.caSecret, 'ca.crt')) } },
   };
 }

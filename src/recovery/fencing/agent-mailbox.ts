@@ -70,12 +70,12 @@ export function mailboxOf(bucket: Store, cluster: string, key: RecoveryKey) {
     order: (order: FenceOrder, signal: AbortSignal) =>
       ensureRecord(store, ORDER, orderKey(scenarioLabel(order.scenario)), order, signal),
     withdraw: (label: string, signal: AbortSignal) => store.remove(orderKey(label), signal),
-    ping: (nonce: string, signal: AbortSignal) => writeRecord(store, PING, pingKey, { nonce }, signal),
+    ping: (nonce: string, signal: AbortSignal) => ensureRecord(store, PING, pingKey, { nonce }, signal),
     publish: (report: AgentReport, signal: AbortSignal) =>
       writeRecord(store, REPORT, reportKey(cluster), report, signal),
   };
 }
-export type Mailbox = ReturnType<typeof mailboxOf>;
+type Mailbox = ReturnType<typeof mailboxOf>;
 
 export interface Agent {
   readonly report: AgentReport;

@@ -1,6 +1,7 @@
 /** An administrator manages keys and regions, and recovers without the operator. */
 import { FENCE_LABEL } from '../../../src/api/ownership.ts';
 import { checkConfirmedLoss } from '../invariants/confirmation.ts';
+import { noteRemoval, watchOverlap } from '../invariants/fence-agent.ts';
 import { watchLiveRecovery } from '../invariants/live-source.ts';
 import { openRegion } from '../invariants/on-call.ts';
 import { announceReturn, readPreview } from '../invariants/one-region.ts';
@@ -20,6 +21,7 @@ import {
   succeeds,
 } from './action.ts';
 import { MOVES } from './executions.ts';
+import { type AtHome, forEachAtHome, withAgents } from './fence-agent.ts';
 import { cutPower } from './outages.ts';
 
 const storeFlags = ({ keyFile }: World): string =>
@@ -60,7 +62,54 @@ async function recoverFromLiveSource(world: World, scenario: Scenario): Promise<
   return isOk;
 }
 
+/** The objective cluster is lost, and the source runs, but reaches only the bucket. */
+async function recoverCutOff(
+  world: World,
+  { scenario, application, source }: AtHome,
+  skewMillis: number,
+): Promise<boolean> {
+  const { faults, objective } = world;
+  announceReturn(world, scenario);
+  cutPower(world, objective, Infinity);
+  faults.begin(`partition ${source.name}`, Infinity);
+  // The points that the operator later dates are unaffected, but it waits for a move that lies in the future.
+  faults.maxSkewMillis = Math.max(faults.maxSkewMillis, Math.abs(skewMillis));
+  const stopWatching = watchOverlap(world, application, source, /^outage objective|stopped$/);
+  world.isRecovering = true;
+  const { isOk, output } = await dr(
+    world,
+    `recover ${keyOf(scenario)} ${storeFlags(world)} --context ${world.otherRegion(source).name}`,
+    { skewMillis },
+  );
+  readPreview(world, output);
+  stopWatching();
+  world.isRecovering = false;
+  Object.assign(world.departures.of(source, application), { orderedAt: world.now, isComplete: isOk });
+  faults.endAfter(`outage ${objective.name}`, world.dice.between(1, 40));
+  faults.endAfter(`partition ${source.name}`, 150);
+  return isOk;
+}
+
 export const ADMINISTRATION_ACTIONS: Actions = {
+  rehearse: {
+    command: 'recover',
+    weight: withAgents(0.7),
+    choices: forEachAtHome((world, { scenario }) =>
+      choice('', async () => {
+        const command = `recover ${keyOf(scenario)} ${storeFlags(world)} --kubeconfig ${world.spare.name} --rehearsal --restart`;
+        return succeeds(world, command);
+      }),
+    ),
+  },
+  'recover-cut-off': {
+    command: 'recover',
+    weight: withAgents(1.5),
+    choices: forEachAtHome((world, home) =>
+      [0, -300, 300].flatMap((seconds) =>
+        choice(seconds === 0 ? '' : `clock ${seconds}s`, () => recoverCutOff(world, home, seconds * 1000)),
+      ),
+    ),
+  },
   recover: {
     command: 'recover',
     choices: forEachScenario((world, scenario) =>
@@ -124,7 +173,11 @@ export const ADMINISTRATION_ACTIONS: Actions = {
       const parts = ['ValidatingAdmissionPolicy', 'ValidatingAdmissionPolicyBinding']
         .flatMap((kind) => api.all(kind))
         .filter(({ metadata }) => metadata.labels?.[FENCE_LABEL]?.endsWith(`.${application}`));
-      return !isDown && parts.length > 0 && choice('', () => parts.forEach((one) => api.remove(one)));
+      const remove = (): void => {
+        noteRemoval(world, world.otherRegion(home), application);
+        for (const part of parts) api.remove(part);
+      };
+      return !isDown && parts.length > 0 && choice('', remove);
     }),
   },
   // A binding that only audits denies nothing either, but is still there.

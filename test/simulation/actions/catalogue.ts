@@ -11,6 +11,7 @@ import { DELETION_ACTIONS } from './deletions.ts';
 import { EVERYDAY_RESTORE_ACTIONS } from './everyday-restores.ts';
 import { EXECUTION_ACTIONS } from './executions.ts';
 import { FAILING_SOURCE_ACTIONS } from './failing-source.ts';
+import { FENCE_AGENT_ACTIONS } from './fence-agent.ts';
 import { IDENTITY_ACTIONS } from './identity.ts';
 import { MISTAKE_ACTIONS } from './mistakes.ts';
 import { OBJECT_ACTIONS } from './objects.ts';
@@ -35,6 +36,7 @@ export const ACTIONS: Actions = {
   ...RESCUE_ACTIONS,
   ...ROLLBACK_ACTIONS,
   ...FAILING_SOURCE_ACTIONS,
+  ...FENCE_AGENT_ACTIONS,
   ...ROLLOUT_ACTIONS,
   ...IDENTITY_ACTIONS,
   ...STANDBY_ACTIONS,

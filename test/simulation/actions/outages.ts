@@ -3,6 +3,7 @@ import type { ModelCluster } from '../kubernetes/cluster.ts';
 import { type Pod } from '../kubernetes/objects.ts';
 import { ANY_WRITE, FINALIZER, WRITE_FAULTS } from '../world/faults.ts';
 import type { Execution } from '../world/resources.ts';
+import { uidOf } from '../world/strangers.ts';
 import type { World } from '../world/world.ts';
 import { type Action, type Actions, type Choice, choice, inObjective } from './action.ts';
 import { forEachVolume } from './applications.ts';
@@ -209,6 +210,7 @@ export const OUTAGE_ACTIONS: Actions = {
     choices: inObjective((world) =>
       choice('', () => {
         world.etcdBackup = world.objective.api.backup();
+        for (const region of world.regions) world.regionalBackups.set(uidOf(region), region.api.everything());
       }),
     ),
   },

@@ -12,7 +12,11 @@ function checkTrigger(world: World, { metadata, spec }: Execution): void {
   );
   const mode = scenario?.spec?.failover?.mode ?? 'Manual';
   const downMillis = world.faults.periods
-    .filter(({ name }) => name === `outage ${scenario?.status?.activeRegion}`)
+    .filter(({ name }) =>
+      ['outage', 'partition of all routes to'].some(
+        (how) => name === `${how} ${scenario?.status?.activeRegion}`,
+      ),
+    )
     .reduce((sum, { from, until }) => sum + Math.min(until, world.now) - from, 0);
   const problem =
     (mode === 'Manual' && 'the mode is Manual') ||

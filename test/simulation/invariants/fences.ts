@@ -15,7 +15,7 @@ const NOTICE_SECONDS = 10;
 const QUIET_SECONDS = 60;
 
 /** The closed fence of a namespace. Only that denies Pods. */
-const fenceOf = ({ api }: ModelCluster, namespace: string) =>
+export const fenceOf = ({ api }: ModelCluster, namespace: string) =>
   api
     .all('ValidatingAdmissionPolicy')
     .find(

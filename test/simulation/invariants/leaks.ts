@@ -6,7 +6,7 @@ import { asideOwner } from '../../../src/replication/volumes/mover/marks.ts';
 import { type ModelCluster } from '../kubernetes/cluster.ts';
 import type { ApiObject } from '../kubernetes/objects.ts';
 import { attachmentsOf, uniqueNameOf } from '../kubernetes/storage-system.ts';
-import { MOVER_NAMESPACE } from '../world/installation.ts';
+import { AGENT_SECRET, MOVER_NAMESPACE } from '../world/installation.ts';
 import { applicationOf, scenarios } from '../world/resources.ts';
 import type { World } from '../world/world.ts';
 import { PURPOSE_LABEL } from './copies.ts';
@@ -24,7 +24,8 @@ function isTemporary({ kind, metadata: { namespace, name, labels = {} }, status 
     return textAt(status, 'phase') !== 'Bound' && !has('kept-for') && !has('replaced-by');
   if (kind === 'PersistentVolumeClaim' && labels[PURPOSE_LABEL] === 'staging') return false;
   if (kind.startsWith('VolumeSnapshot')) return kind !== 'VolumeSnapshotClass';
-  if (kind === 'Secret' && namespace === MOVER_NAMESPACE) return !name.startsWith('point.');
+  if (kind === 'Secret' && namespace === MOVER_NAMESPACE)
+    return !name.startsWith('point.') && name !== AGENT_SECRET;
   return has('mover') || labels[PURPOSE_LABEL] !== undefined || name.startsWith('antipode-restore-');
 }
 

@@ -57,7 +57,9 @@ function checkSilence(world: World, { execution: { metadata, status } }: Failove
     )
   )
     return;
-  for (const { id, optional, startedAt = '', finishedAt = '' } of status?.steps ?? []) {
+  for (const { id, kind, optional, startedAt = '', finishedAt = '' } of status?.steps ?? []) {
+    // The source's agent works, so it is not silent for this step.
+    if (kind === 'SelfFence') continue;
     const from = Math.max(partition.from, Date.parse(startedAt));
     const waited = Math.min(partition.until, Date.parse(finishedAt)) - from;
     if (optional === true)

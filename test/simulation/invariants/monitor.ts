@@ -22,6 +22,7 @@ import { checkDatabase, watchCopyOrder, watchLocalCopies, watchServing } from '.
 import { checkDnsEdits } from './dns.ts';
 import { watchEffects } from './effects.ts';
 import { watchEverydayRestores } from './everyday-restores.ts';
+import { agentRequestCheck, checkReturns, watchAgents } from './fence-agent.ts';
 import { checkBindings, checkSharedController } from './fences.ts';
 import { checkGlance } from './glance.ts';
 import { checkGroup } from './groups.ts';
@@ -83,6 +84,7 @@ export function monitor(world: World): Stopwatch {
     checkSplitBrain(world, stopwatch);
     checkFencingWithoutStore(world, stopwatch);
     checkBindings(world, stopwatch);
+    checkReturns(world, stopwatch);
     if (world.setup.addOn === 'scenario') checkSharedController(world, stopwatch);
     checkRetired(world);
     for (const region of regions) checkTestCleanup(world, region);
@@ -107,6 +109,7 @@ export function monitor(world: World): Stopwatch {
     capturesSinceSlow.set(scenario, since);
     if (since <= EARLY_CAPTURES) earlyCaptures += 1;
   };
+  const checkAgentRequests = agentRequestCheck(world);
   every(60, () => {
     const total = world.operators.reduce((sum, { requests }) => sum + requests, 0);
     const [count, { perOperator, perScenario, perPolicy }] = [total - requestsBefore, IDLE_REQUESTS];
@@ -122,6 +125,7 @@ export function monitor(world: World): Stopwatch {
     );
     [requestsBefore, earlyCaptures] = [total, 0];
     world.timeline.note('status', `${count} requests in the last minute; ${moverPods} mover Pods so far`);
+    checkAgentRequests(idleSeconds > 90);
     if (idleSeconds <= 90 || unfinished(world).length > 0) return;
     // Damage may be found long after it was done. Each harm allows for one more capture, once.
     const isRepair = count > limit && count <= limit + perScenario && repairs < world.harms.length;
@@ -189,6 +193,7 @@ export function monitor(world: World): Stopwatch {
   if (world.setup.backups === 'local') watchLocalCopies(world);
   if (world.setup.database === 'cluster') watchCopyOrder(world);
   watchConsent(world);
+  watchAgents(world);
   watchPointRemovals(world);
   watchEffects(world);
   watchRestores(world);

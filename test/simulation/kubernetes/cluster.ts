@@ -49,6 +49,7 @@ export class ModelCluster implements StorageSystem {
   readonly #kubelet: Kubelet;
   readonly #retryPods: () => void;
   readonly #retryClaims: () => void;
+  readonly #powerListeners: (() => void)[] = [];
   #podCapacity = Infinity;
   #diskCapacity = Infinity;
 
@@ -122,11 +123,17 @@ export class ModelCluster implements StorageSystem {
     return this.#kubelet.volumeUsers();
   }
 
+  /** Called after each `stop` and `start`. */
+  onPower(listener: () => void): void {
+    this.#powerListeners.push(listener);
+  }
+
   /** A power loss. The caller must keep requests away from `api` until `start`. */
   stop(): void {
     this.#manager.isDown = true;
     this.#kubelet.stop();
     this.api.dropWatches();
+    for (const listener of this.#powerListeners) listener();
   }
 
   /** Containers run again if their restart policy allows it. The other Pods fail. */
@@ -134,5 +141,6 @@ export class ModelCluster implements StorageSystem {
     if (!this.isDown) return;
     this.#manager.start();
     this.#kubelet.start();
+    for (const listener of this.#powerListeners) listener();
   }
 }

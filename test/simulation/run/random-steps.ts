@@ -93,6 +93,7 @@ export function randomSetup(seed: number): Setup {
     operators: random.chance(0.15) ? 'sharded' : 'one',
     replicator: protection !== 'policy' && random.chance(0.3) ? 'webhook' : 'none',
     maxDataLoss: dice(`loss ${seed}`).pick(['hour', 'rpo']),
+    agents: dice(`agents ${seed}`).chance(0.15) ? 'missing' : 'running',
     movers: dice(`movers ${seed}`).pick([
       'waiting',
       'waiting',

@@ -205,6 +205,7 @@ async function perform(
 async function setUp(world: World): Promise<void> {
   const { applications, protection, addOn } = world.setup;
   install(world);
+  for (const agent of world.agents) agent.install();
   if (addOn !== 'none') {
     for (const region of world.regions.slice(0, addOn === 'prepared' ? 2 : 1))
       installAddOn(region, world.setup.operatorScope === 'namespace');

@@ -86,13 +86,16 @@ function exchange(
   client.onSend?.(write);
   if (client.onSend !== undefined && write !== undefined && !write.includes(':DRYRUN:'))
     for (const listener of world.writeListeners) listener(cluster, request);
+  client.inside?.onRequest();
+  if (client.inside !== undefined && write !== undefined && !write.includes(':DRYRUN:'))
+    for (const listener of world.agentListeners) listener(cluster, request);
   const delay = faults.has(`slow ${cluster.name}`)
     ? SLOW_MILLIS
     : (world.queueMillis?.(cluster, request) ?? 0);
   return new Promise((resolve, reject) => {
     const reply = (settle: () => void): void => void scheduler.after(latency(client), settle, client.process);
     scheduler.after(latency(client) + delay, () => {
-      if (faults.has(`partition ${cluster.name}`)) return;
+      if (faults.has(`partition ${cluster.name}`) && client.inside?.region !== cluster) return;
       if (cluster.isDown) return reply(() => reject(socketError('ECONNREFUSED')));
       if (!acceptsToken(world, cluster.name, request.token))
         return reply(() => resolve({ statusCode: 401, headers: {}, body: new TextBody('') }));

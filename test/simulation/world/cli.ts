@@ -24,12 +24,16 @@ const ENVIRONMENT = {
 };
 
 /** @param command the arguments of `kubectl dr`, separated by spaces. @throws for a usage error */
-export async function dr(world: World, command: string, { isQuiet = false } = {}): Promise<CommandResult> {
+export async function dr(
+  world: World,
+  command: string,
+  { isQuiet = false, skewMillis = 0 } = {},
+): Promise<CommandResult> {
   const { scheduler, timeline, laptop } = world;
   const process = newProcess('cli');
   const client = {
     process,
-    clock: processClock(scheduler, process),
+    clock: processClock(scheduler, process, () => skewMillis),
     dice: world.dice.fork(`cli ${scheduler.now}`),
   };
   const ambient = {

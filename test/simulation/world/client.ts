@@ -2,12 +2,15 @@
 import type { Clock } from '../../../src/domain/base/time.ts';
 import type { Dice } from '../kernel/random.ts';
 import type { Process } from '../kernel/scheduler.ts';
+import type { ModelCluster } from '../kubernetes/cluster.ts';
 import type { WriteFault } from './faults.ts';
 
 export interface Client {
   readonly process: Process;
   readonly clock: Clock;
   readonly dice: Dice;
+  /** Set for a fence agent. No partition separates it from its region, and it has its own link to the bucket. */
+  readonly inside?: { readonly region: ModelCluster; readonly onRequest: () => void };
   /** Called when it sends a request. @param write its name, unless it only reads */
   readonly onSend?: (write: string | undefined) => void;
   /** Called when a write arrives. @returns what happens to it */

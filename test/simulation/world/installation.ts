@@ -1,6 +1,7 @@
 /** What the chart and an administrator set up, and the specs that users write. */
 import type { Fields } from '../../../src/api/fields.ts';
 import { webhookReplication } from '../data/replicator.ts';
+import type { ModelCluster } from '../kubernetes/cluster.ts';
 import { ALL_APPLICATIONS, APPLICATIONS, type Application, type Setup } from '../sequence.ts';
 import { ADD_ON } from './add-on.ts';
 import { TEAM_OF, TEAMS } from './applications.ts';
@@ -9,6 +10,7 @@ import type { Surroundings } from './surroundings.ts';
 
 export const OPERATOR_NAMESPACE = 'antipode-system';
 export const MOVER_NAMESPACE = 'antipode-data';
+export const AGENT_SECRET = 'antipode-fence-agent';
 /** The administrators' scenarios and policies are here. */
 export const ADMIN_NAMESPACE = 'dr';
 export const STORE_URL = 's3://points';
@@ -52,33 +54,40 @@ export const accessRules = (teams: readonly string[] = TEAMS): Fields[] => [
   }),
 ];
 
+/** The chart's objects in a region. */
+export function installChart(api: ModelCluster['api'], setup: Setup): void {
+  const account = { namespace: OPERATOR_NAMESPACE, name: 'antipode-region' };
+  const mover = { namespace: MOVER_NAMESPACE, name: 'antipode-mover' };
+  for (const metadata of [account, mover]) {
+    api.create({ kind: 'Namespace', metadata: { name: metadata.namespace } });
+    api.create({ kind: 'ServiceAccount', metadata });
+  }
+  const waiting = {
+    waitingPriorityClassName: 'antipode-mover-waiting',
+  };
+  const labels = { 'app.kubernetes.io/name': 'antipode' };
+  api.create({
+    kind: 'PriorityClass',
+    metadata: { name: waiting.waitingPriorityClassName, labels },
+    value: -1000,
+  });
+  api.create({ kind: 'ConfigMap', metadata: mover, data: { image: 'mover', ...waiting } });
+  api.create({
+    kind: 'Secret',
+    type: 'kubernetes.io/service-account-token',
+    metadata: { ...account, annotations: { 'kubernetes.io/service-account.name': account.name } },
+    stringData: { token: 'renewed' },
+  });
+  if (setup.agents === 'running')
+    api.create({ kind: 'Secret', metadata: { namespace: MOVER_NAMESPACE, name: AGENT_SECRET } });
+}
+
 export function install({ objective, regions, laptop, setup }: Surroundings): void {
   for (const name of [OPERATOR_NAMESPACE, ADMIN_NAMESPACE, ...TEAMS])
     objective.api.create({ kind: 'Namespace', metadata: { name } });
   for (const { name } of [objective, ...regions]) laptop.set(name, kubeconfig(name));
   for (const { name, api } of regions) {
-    const account = { namespace: OPERATOR_NAMESPACE, name: 'antipode-region' };
-    const mover = { namespace: MOVER_NAMESPACE, name: 'antipode-mover' };
-    for (const metadata of [account, mover]) {
-      api.create({ kind: 'Namespace', metadata: { name: metadata.namespace } });
-      api.create({ kind: 'ServiceAccount', metadata });
-    }
-    const waiting = {
-      waitingPriorityClassName: 'antipode-mover-waiting',
-    };
-    const labels = { 'app.kubernetes.io/name': 'antipode' };
-    api.create({
-      kind: 'PriorityClass',
-      metadata: { name: waiting.waitingPriorityClassName, labels },
-      value: -1000,
-    });
-    api.create({ kind: 'ConfigMap', metadata: mover, data: { image: 'mover', ...waiting } });
-    api.create({
-      kind: 'Secret',
-      type: 'kubernetes.io/service-account-token',
-      metadata: { ...account, annotations: { 'kubernetes.io/service-account.name': account.name } },
-      stringData: { token: 'renewed' },
-    });
+    installChart(api, setup);
     const isStored = setup.credentials === 'stored';
     if (isStored)
       objective.api.create({

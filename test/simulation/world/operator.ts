@@ -20,7 +20,7 @@ const RESTART_MILLIS = 5000;
 /** Longer than the Lease, so another process has taken over when it ends. */
 const FREEZE_SECONDS = 25;
 const IDENTITIES = { west: { provider: 'ServiceAccount' }, north: { provider: 'ServiceAccount' } };
-const PROGRAMMING_ERROR = /\b(Type|Range|Reference|Syntax|Zod)Error\b/;
+export const PROGRAMMING_ERROR = /\b(Type|Range|Reference|Syntax|Zod)Error\b/;
 
 export class Operator {
   readonly name: string;

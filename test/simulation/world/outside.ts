@@ -86,9 +86,12 @@ function storeConnection({ faults, timeline, removalListeners }: Surroundings, c
   const isTransient = (error: unknown): boolean =>
     error instanceof StoreError && error.code === 'StoreUnavailable';
   const broken = (): Error => new StoreError('StoreUnavailable', 'the store closed the connection');
+  const isCutOff = (): boolean =>
+    faults.has(client.inside ? `no bucket in ${client.inside.region.name}` : 'no bucket outside the regions');
   return async ({ verb, key, isWrite }, work, signal) => {
     const write = isWrite ? `store:${verb}:${key.split('/')[1]}` : undefined;
     client.onSend?.(write);
+    client.inside?.onRequest();
     await clock.sleep(millis(5 + latency(client)), signal);
     const lasting = write === undefined ? undefined : client.onArrival?.(write);
     const attempt = async (): Promise<ReturnType<typeof work>> => {
@@ -98,7 +101,7 @@ function storeConnection({ faults, timeline, removalListeners }: Surroundings, c
         isWrite ? 'writes' : 'requests',
         `${client.process.name}: store ${verb} ${key} ${fault ?? ''}`,
       );
-      if (fault === 'reject') throw broken();
+      if (fault === 'reject' || isCutOff()) throw broken();
       const result = work();
       if (verb === 'remove' && client.onSend !== undefined)
         for (const listener of removalListeners) listener(key);
@@ -110,12 +113,16 @@ function storeConnection({ faults, timeline, removalListeners }: Surroundings, c
   };
 }
 
-/** A region's probe passes while it has power, even if its API server is cut off. */
+/** A region's probe passes while it has power, even if its API server is cut off, unless all routes to it are. */
 function network(world: Surroundings, client: Client): Outside['network'] {
   const travel = (signal: AbortSignal): Promise<void> => client.clock.sleep(millis(latency(client)), signal);
   const answer = ({ hostname }: URL, body: string): { status: number; body: string } => {
     if (hostname === REPLICATOR_HOST) return world.replicator.handle(body);
-    if (hostname !== RECEIVER_HOST && world.cluster(hostname.split('.')[0]).isDown)
+    const region = hostname === RECEIVER_HOST ? undefined : world.cluster(hostname.split('.')[0]);
+    if (
+      region !== undefined &&
+      (region.isDown || world.faults.has(`partition of all routes to ${region.name}`))
+    )
       throw socketError('ECONNREFUSED');
     return { status: 200, body: '' };
   };

@@ -39,6 +39,7 @@ export interface Surroundings {
   readonly laptop: Map<string, string>;
   readonly queueMillis: ((cluster: ModelCluster, request: HttpRequest) => number) | undefined;
   readonly writeListeners: readonly ((cluster: ModelCluster, request: HttpRequest) => void)[];
+  readonly agentListeners: Surroundings['writeListeners'];
   readonly removalListeners: readonly ((key: string) => void)[];
   cluster(name: string | undefined): ModelCluster;
   judge(check: Check, problem: string | false | undefined): void;

@@ -10,20 +10,25 @@ import { type Dice, dice } from '../kernel/random.ts';
 import { NotModelled, type Process, Scheduler } from '../kernel/scheduler.ts';
 import { type Detail, Timeline } from '../kernel/timeline.ts';
 import { ModelCluster } from '../kubernetes/cluster.ts';
+import type { ApiObject } from '../kubernetes/objects.ts';
 import type { Container } from '../kubernetes/program.ts';
 import type { Application, Setup } from '../sequence.ts';
 import { ADD_ON, ModelAddOn } from './add-on.ts';
 import { runDuties } from './add-on-duties.ts';
 import { APPLICATION_IMAGE, applicationNamed, CACHE_IMAGE, runningWorkloads } from './applications.ts';
 import { ModelDatabase } from './database.ts';
+import { Departures } from './departures.ts';
 import { type Dns, modelDns } from './dns.ts';
 import { Faults } from './faults.ts';
-import { rpoSecondsOf, SHARD } from './installation.ts';
+import { FenceAgent } from './fence-agent.ts';
+import { installChart, kubeconfig, rpoSecondsOf, SHARD } from './installation.ts';
 import { Operator } from './operator.ts';
 import { PlacementChanges } from './placement.ts';
 import { Strangers } from './strangers.ts';
 import type { Surroundings } from './surroundings.ts';
 import { Truth } from './truth.ts';
+
+const SPARE = 'spare';
 
 /** Ends a run after a violation. */
 export class RunEnded extends Error {
@@ -58,9 +63,11 @@ export class World implements Surroundings {
   readonly addOn = new ModelAddOn(this);
   readonly placement = new PlacementChanges();
   readonly waitingMovers = new WaitingMovers(this);
+  readonly departures = new Departures();
   readonly strangers: Strangers = new Strangers(this);
   readonly dns: Dns;
   readonly operators: readonly Operator[];
+  readonly agents: readonly FenceAgent[];
   /** Indexed by port, from 1. */
   readonly listeners: ({ readonly handle: RequestHandler; readonly process: Process } | undefined)[] = [];
   /** The user's files. */
@@ -68,12 +75,18 @@ export class World implements Surroundings {
   keyFile = 'recovery.key';
   etcdRestoredAt = 0;
   etcdBackup: ReturnType<ModelCluster['api']['backup']> | undefined;
+  /** By the cluster's UID. */
+  readonly regionalBackups = new Map<string, readonly ApiObject[]>();
+  /** When someone last put a file into a fence agent's folder. */
+  meddledAt = 0;
   /** Runs the task of the last prune Pod again, as if a node that was cut off had only started it now. */
   repeatPrune: (() => void) | undefined;
   /** How long a request waits for a busy API server. Default: not at all. */
   queueMillis: ((cluster: ModelCluster, request: HttpRequest) => number) | undefined;
   /** Called when an operator sends a write to a cluster. */
   readonly writeListeners: ((cluster: ModelCluster, request: HttpRequest) => void)[] = [];
+  /** Called when a fence agent sends a write to its cluster. */
+  readonly agentListeners: World['writeListeners'] = [];
   /** Called when an operator deletes an object of a store. */
   readonly removalListeners: ((key: string) => void)[] = [];
   readonly harms: Harm[] = [];
@@ -105,6 +118,7 @@ export class World implements Surroundings {
   readonly violations: Violation[] = [];
   /** How often each check had something to judge. */
   readonly judged: Partial<Record<Check, number>> = {};
+  #spare: ModelCluster | undefined;
 
   constructor(setup: Setup, detail: Detail) {
     this.setup = setup;
@@ -115,6 +129,7 @@ export class World implements Surroundings {
     this.objective = this.#createCluster('objective', '192.0.2.3');
     this.regions = [this.#createCluster('west', '192.0.2.1'), this.#createCluster('north', '192.0.2.2')];
     this.dns = modelDns(this.scheduler, this.objective);
+    this.agents = setup.agents === 'running' ? this.regions.map((one) => new FenceAgent(this, one)) : [];
     const shards = `--shards=${SHARD}`;
     this.operators =
       setup.operators === 'one'
@@ -133,7 +148,17 @@ export class World implements Surroundings {
     return rpoSecondsOf(this.setup);
   }
 
+  /** A cluster for rehearsals. It exists from its first use, and what runs there is not the application. */
+  get spare(): ModelCluster {
+    if (this.#spare !== undefined) return this.#spare;
+    this.#spare = this.#createCluster(SPARE, '192.0.2.4');
+    installChart(this.#spare.api, this.setup);
+    this.laptop.set(SPARE, kubeconfig(SPARE));
+    return this.#spare;
+  }
+
   cluster(name: string | undefined): ModelCluster {
+    if (name === SPARE) return this.spare;
     return (
       [this.objective, ...this.regions].find((one) => one.name === name) ??
       this.notModelled(`the host ${name}`)
@@ -230,6 +255,7 @@ export class World implements Surroundings {
       // No image has the command of a scheduling probe.
       if (container.command[0] === '/antipode-probe') return container.exit(128);
       if (container.image === 'mover') return mover(container);
+      if (name === SPARE) return;
       if (container.image === ADD_ON) runDuties(this, cluster, container);
       if (container.image === ADD_ON) return this.addOn.run(cluster, container);
       if (container.image === CACHE_IMAGE)

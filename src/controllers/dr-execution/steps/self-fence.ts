@@ -2,6 +2,7 @@
 import { seconds } from '../../../domain/base/time.ts';
 import { placementAt } from '../../../domain/executions/fencing/epochs.ts';
 import { MAX_AGENT_SILENCE, orderOf, resultFor } from '../../../domain/executions/fencing/orders.ts';
+import { SOURCE_STEP_LIMIT } from '../../../domain/records/journal/pacing.ts';
 import type { Observation } from '../../../domain/records/journal/reducer.ts';
 import { hasSucceeded } from '../../../domain/records/journal/rollback.ts';
 import { findAgent } from '../../../recovery/fencing/agent-mailbox.ts';
@@ -18,6 +19,11 @@ export const selfFence: StepActions = {
     const { steps, plan } = world;
     if (hasSucceeded(steps, 'Close'))
       return { kind: 'done', message: `${plan.sourceRegion} is already fenced` };
+    // Both steps share one limit, and a user who skips `close` wants the source left alone.
+    const close = steps.find(({ kind }) => kind === 'Close');
+    const spent = Date.parse(close?.finishedAt ?? '') - Date.parse(close?.startedAt ?? '');
+    if (close?.waived !== undefined || spent >= SOURCE_STEP_LIMIT)
+      return { kind: 'failed', message: 'the step close was skipped, or has used up the time' };
     // No rollback could undo this step.
     if (steps.some(({ kind, phase }) => kind === 'Restore' && phase === 'Failed'))
       return { kind: 'failed', message: 'a conflict keeps a part of the application from being restored' };

@@ -55,6 +55,7 @@ function depsWithRecordInWest(): FencingDeps {
         cluster: partialCluster(name, {
           discover: async () => [],
           get: async () => undefined,
+          list: async () => ({ items: [], resourceVersion: '1' }),
           create: async (object) => object,
         }),
       }),

@@ -7,6 +7,7 @@ import { isObservedFenced } from '../../../domain/executions/fencing/decisions.t
 import {
   type FencingAction,
   type FencingRun,
+  mayOrderFence,
   nextAction,
 } from '../../../domain/executions/fencing/next-action.ts';
 import { type FencingState, inProgress } from '../../../domain/executions/fencing/state.ts';
@@ -174,13 +175,14 @@ async function signsOfUse(run: Run, active: Side, left: Side, signal: AbortSigna
   const hostnames = spec.dns.records.map(({ hostname }) => hostname);
   const names =
     hostnames.length === 0 ? [] : await listPublishedRecords(run.deps.objective, scenario, signal);
-  const hasPods = async (side: Side) =>
+  const mayHavePods = async (side: Side) =>
+    !run.observations.has(side.region) ||
     (await livePods(observedIn(run, side.region).place.cluster, side, signal)).length > 0;
   return {
     dnsRegions: names
       .filter(({ hostname }) => hostnames.includes(hostname))
       .flatMap(({ region }) => region ?? []),
-    runsOnlyInLeft: run.observations.has(active.region) && !(await hasPods(active)) && (await hasPods(left)),
+    runsOnlyInLeft: !(await mayHavePods(active)) && (await mayHavePods(left)),
   };
 }
 
@@ -196,6 +198,7 @@ function resultOf(run: Run, state: FencingState | undefined): FencingResult {
     liftedEpoch,
     spared: run.spared,
     components: run.components,
+    mayOrder: mayOrderFence(run),
     isAwake: run.enforcement?.isAwake === true,
     divergence: run.divergence ?? run.before?.divergence,
     fences: [...observations].map(([region, observed]) => regionFenceStatus(run, region, observed)),

@@ -100,6 +100,8 @@ export interface FencingResult {
   readonly state: FencingState | undefined;
   /** The active region is unfenced for this placement, and has no Pods left to recreate. */
   readonly isAwake?: boolean;
+  /** Nothing speaks against fencing the previous region. */
+  readonly mayOrder?: boolean;
   /** The recovery point whose workloads the placement is known to list. */
   readonly coveredPoint?: string | undefined;
   /** The cluster's components in that point. */

@@ -6,7 +6,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { FenceOrder, OrderResult } from '../../../api/fence-agent.ts';
 import { scenarioLabel } from '../../../api/ownership.ts';
 import { type Millis, minutes, seconds } from '../../../domain/base/time.ts';
-import { orderOf, resultFor, standingOrder } from '../../../domain/executions/fencing/orders.ts';
+import { orderOf, resultFor } from '../../../domain/executions/fencing/orders.ts';
 import { knownEpoch } from '../../../domain/executions/fencing/recorded-moves.ts';
 import { findAgent } from '../../../recovery/fencing/agent-mailbox.ts';
 import { after } from '../../../system/kube/controller/reconciler.ts';
@@ -14,58 +14,57 @@ import type { Store } from '../../../system/store/store.ts';
 import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
 import type { Deps } from '../../deps.ts';
 import { answerWithin } from '../../optional-read.ts';
-import type { ScenarioInputs } from '../inputs.ts';
-import type { FencingRequest } from './request.ts';
+import { identityOf, type ScenarioInputs } from '../inputs.ts';
+import { type FencingRequest, type FencingResult, isMoving } from './request.ts';
 
 interface OrderRequest {
   readonly label: string;
   /** A later order is of a move that this operator has missed. */
   readonly epoch: number;
   readonly agents: readonly { readonly region: string; readonly cluster: string }[];
-  readonly wanted?: { readonly order: FenceOrder; readonly mayWrite: boolean; readonly isAnswering: boolean };
+  readonly wanted?: { readonly order: FenceOrder; readonly mayOrder: boolean; readonly isAnswering: boolean };
 }
 
 interface Standing {
   readonly result: OrderResult | undefined;
+  readonly isWithdrawn?: boolean;
   readonly refreshAfter: Millis;
 }
 
 const TIMEOUT = seconds(10);
 const AWAITING_INTERVAL = seconds(2);
-const RECHECK_INTERVAL = seconds(20);
+const RECHECK_INTERVAL = seconds(10);
 const IDLE_INTERVAL = minutes(10);
 
-/** @returns undefined while a move runs, or if there has been none */
+/**
+ * @param request undefined if another scenario has taken over
+ * @returns undefined, which leaves the orders alone, before any move and during one
+ */
 export function orderRequestOf(
-  { parsed: { status }, executions, regions }: ScenarioInputs,
+  inputs: ScenarioInputs,
   request: FencingRequest | undefined,
+  found: FencingResult | undefined,
 ): OrderRequest | undefined {
-  const own = executions.filter((one) => one.status.plan?.scenarioUid === request?.scenario.uid);
+  const { object, parsed, executions, regions } = inputs;
+  const [{ status }, scenario] = [parsed, identityOf(inputs)];
+  const own = executions.filter((one) => one.status.plan?.scenarioUid === scenario.uid);
   const epoch = knownEpoch(status, own);
-  if (request === undefined || epoch === 0 || status.attemptedPlacement?.fromStore === true) return undefined;
-  const agents = request.regions.flatMap(({ region }) => {
-    const cluster = regions.get(region)?.clusterUid;
-    return cluster === undefined ? [] : { region, cluster };
-  });
-  const common = { label: scenarioLabel(request.scenario), epoch, agents };
-  const { placement } = status;
-  const left = request.regions.find(({ region }) => region === placement?.left?.region);
-  const kind = placement?.epoch === request.placement?.epoch ? standingOrder(status, regions) : undefined;
-  if (
-    kind === undefined ||
-    placement?.left === undefined ||
-    left === undefined ||
-    left.forbidden !== undefined
-  )
-    return common;
-  const order = orderOf(
-    request.scenario,
-    { ...placement, left: placement.left },
-    request.spec,
-    status.uncopiedData,
+  if (epoch === 0 || isMoving(inputs) || status.attemptedPlacement?.fromStore === true) return undefined;
+  const agents = [...regions].flatMap(([region, { clusterUid: cluster }]) =>
+    cluster ? { region, cluster } : [],
   );
+  const common = { label: scenarioLabel(scenario), epoch, agents };
+  if (request?.placement === undefined || object.metadata.deletionTimestamp !== undefined) return common;
+  const { placement, fences, mayOrder = false } = found ?? {};
+  // Until the fences are read, the order of a move that has just ended stays, unless that was rolled back.
+  if (placement === undefined || placement.epoch < request.placement.epoch)
+    return { ...common, agents: agents.filter(({ region }) => region !== request.placement?.left?.region) };
+  const { left } = placement;
+  const isAllowed = request.regions.some((one) => one.region === left?.region && one.forbidden === undefined);
+  if (left === undefined || !isAllowed || fences?.some(({ region }) => region === left.region)) return common;
+  const order = orderOf(scenario, { ...placement, left }, request.spec, status.uncopiedData);
   const isAnswering = regions.get(left.region)?.isSelfFencing === true;
-  return { ...common, wanted: { order, mayWrite: kind === 'fence', isAnswering } };
+  return { ...common, wanted: { order, mayOrder, isAnswering } };
 }
 
 export const createStandingOrders = (
@@ -75,19 +74,17 @@ export const createStandingOrders = (
     cache: { clock: deps.clock, inputKey: JSON.stringify, refreshAfter: ({ refreshAfter }) => refreshAfter },
     work: async (request, before, signal) => {
       const { agentStore: store } = deps;
-      if (store === undefined) return before;
-      const answer = await answerWithin(deps.clock, TIMEOUT, signal, (bounded) =>
-        synchronize(request, store, bounded),
-      );
-      if (answer.kind === 'failed')
+      const run = async (bounded: AbortSignal) => store && synchronize(request, store, bounded);
+      const answer = await answerWithin(deps.clock, TIMEOUT, signal, run);
+      if (answer.kind === 'failed') {
         deps.log.info({ scenario: request.label, problem: answer.problem }, 'fence orders are updated later');
-      // A removed fence ends the order, and with it the agent's answers.
-      const isKept = answer.kind === 'failed' || before?.result?.state === 'Removed';
-      const result =
-        (answer.kind === 'answered' ? answer.value : undefined) ?? (isKept ? before?.result : undefined);
-      const isAnswering = request.wanted?.isAnswering === true;
-      const routine = isAnswering || answer.kind === 'failed' ? RECHECK_INTERVAL : IDLE_INTERVAL;
-      return { result, refreshAfter: isAnswering && request.wanted?.mayWrite ? AWAITING_INTERVAL : routine };
+        return { result: before?.result, refreshAfter: RECHECK_INTERVAL };
+      }
+      const { isAnswering, mayOrder } = request.wanted ?? {};
+      // A silent agent's confirmation may be of a fence that is long gone.
+      const result = isAnswering || answer.value?.state !== 'Fenced' ? answer.value : undefined;
+      const interval = mayOrder ? AWAITING_INTERVAL : RECHECK_INTERVAL;
+      return { result, isWithdrawn: !request.wanted, refreshAfter: isAnswering ? interval : IDLE_INTERVAL };
     },
     isNews: (before, standing) => !isDeepStrictEqual(before?.result, standing?.result),
     next: (standing) => after(standing?.refreshAfter ?? IDLE_INTERVAL),
@@ -106,7 +103,7 @@ async function synchronize(
     if (agent === undefined || (stored?.move.epoch ?? 0) > epoch) continue;
     if (wanted?.order.move.left.region === region) {
       await agent.mailbox.order(
-        { ...wanted.order, ...(wanted.mayWrite && { token: agent.report.term }) },
+        { ...wanted.order, ...(wanted.mayOrder && { token: agent.report.term }) },
         signal,
       );
       result = resultFor(agent.report, wanted.order);

@@ -31,7 +31,7 @@ export interface FencingFacts {
   readonly failed: readonly string[];
   /** The regions that the scenario's DNS records point to. */
   readonly dnsRegions: readonly string[];
-  /** Whether the application has Pods in the previous region and none in the active one. */
+  /** Whether the application has no Pods in the active region, but has some in the previous one, or may have. */
   readonly runsOnlyInLeft: boolean;
 }
 
@@ -75,7 +75,7 @@ export function decideFencing(facts: FencingFacts, { region, tooMany }: Side): F
 export const TOO_MANY_MEMBERS =
   'the scenario has more workloads, custom resources and PVCs than a fence can list: split it into several scenarios';
 
-function reasonForDoubt(facts: FencingFacts, left: string): string | undefined {
+export function reasonForDoubt(facts: FencingFacts, left: string): string | undefined {
   const { placement, observations, failed, dnsRegions, runsOnlyInLeft } = facts;
   const { region: active } = placement.active;
   if (placement.closedAt !== undefined && observations.get(left)?.isUnbound !== true)

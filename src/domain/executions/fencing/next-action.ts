@@ -17,7 +17,9 @@ import {
   type FencingFacts,
   isObservedFenced,
   mayUnfence,
+  reasonForDoubt,
 } from './decisions.ts';
+import { isAnswerTo } from './orders.ts';
 import { needsStandbyFence } from './standby-fence.ts';
 import { type FencingState, inProgress, stateAtRest, undecided, unfenceable } from './state.ts';
 import { unconfirmedState } from './unconfirmed-move.ts';
@@ -155,12 +157,18 @@ function towardsFenced(run: FencingRun, placement: Placement): FencingAction {
 }
 
 /** It counts only while the operator cannot see the region for itself. */
-const agentAnswer = ({
-  request: { answer },
-  placement,
-  observations,
-}: FencingRun): OrderResult | undefined =>
-  answer?.epoch === placement?.epoch && !observations.has(placement?.left?.region ?? '') ? answer : undefined;
+function agentAnswer({ request: { answer }, placement, observations }: FencingRun): OrderResult | undefined {
+  if (answer === undefined || placement?.left === undefined) return undefined;
+  return isAnswerTo(answer, placement) && !observations.has(placement.left.region) ? answer : undefined;
+}
+
+/** An unreachable region is ordered to fence itself only if this run would have fenced it. */
+export function mayOrderFence(run: FencingRun): boolean {
+  const { placement } = run;
+  if (placement?.left === undefined || isDue(run, 'CheckUse') || placement.left.tooMany) return false;
+  const doubt = reasonForDoubt({ ...run, placement }, placement.left.region);
+  return doubt === undefined && agentAnswer(run)?.state !== 'Removed';
+}
 
 function whyNotFenced(run: FencingRun, region: string, decision: FencingDecision): FencingState | undefined {
   if (decision.kind === 'denied') return unfenceable(region, decision.why);
@@ -234,6 +242,9 @@ function afterFencing(
 ): FencingAction | Report {
   const { left, closedAt } = placement;
   const mustWait = problem?.kind === 'PreviousUnreachable' || problem?.kind === 'Unfenceable';
+  // For `mayOrderFence`. It comes late, so that its failure cannot keep the active region fenced.
+  if (left && closedAt === undefined && !run.observations.has(left.region) && isDue(run, 'CheckUse'))
+    return { kind: 'CheckUse', placement, left };
   if (mustWait && isDue(run, 'ReverseUnfenced')) return { kind: 'ReverseUnfenced', placement };
   if (problem !== undefined) return report(problem);
   if (run.members === undefined) return { kind: 'AwaitMembers', placement };

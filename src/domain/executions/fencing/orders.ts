@@ -1,5 +1,5 @@
 /**
- * Decides when a region's fence agent gets an order, and whether it obeys one. No rule reads a wall clock, and any
+ * Defines an order and its answer, and decides whether a region's fence agent obeys it. No rule reads a wall clock, and any
  * doubt leaves the application running. Pure.
  */
 import type { AgentReport, FenceOrder, OrderResult } from '../../../api/fence-agent.ts';
@@ -7,7 +7,6 @@ import { scenarioLabel } from '../../../api/ownership.ts';
 import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { Placement } from '../../../api/v1alpha1/placement.ts';
 import { seconds } from '../../base/time.ts';
-import type { RegionFacts } from '../health/region-facts.ts';
 import { isOpenIn } from './epochs.ts';
 
 export const AGENT_POLL_INTERVAL = seconds(5);
@@ -17,14 +16,14 @@ export const MAX_AGENT_SILENCE = seconds(8);
 /** The bucket is not encrypted, so the order has no transforms and no scripts. */
 export function orderOf(
   scenario: FenceOrder['scenario'],
-  { epoch, execution, startedAt, active, left }: FenceOrder['move'],
+  { epoch, execution, startedAt, closedAt, active, left }: FenceOrder['move'],
   { replication: { volumes, databases }, dependencies }: DRScenarioSpec,
   known?: DRScenarioStatus['uncopiedData'],
 ): FenceOrder {
   const profiles = databases?.profiles?.map(({ name, match }) => ({ name, ...(match && { match }) }));
   return {
     scenario: { namespace: scenario.namespace, name: scenario.name },
-    move: { epoch, execution, startedAt, active, left },
+    move: { epoch, execution, startedAt, closedAt, active, left },
     settings: { volumes, databases: { profiles }, known },
     dependencies: { infer: dependencies.infer },
   };
@@ -33,34 +32,21 @@ export function orderOf(
 /** `Moving`, so that no operator takes the agent's fence for the record of a completed move. */
 export const placementOf = ({ move }: FenceOrder): Placement => ({ ...move, state: 'Moving' });
 
+/** Identifies a move even if a later scenario with the same name uses its epoch again. */
+export const moveIdOf = ({ epoch, startedAt }: Pick<Placement, 'epoch' | 'startedAt'>): string =>
+  `${epoch}@${startedAt}`;
+
+/** A fence gains members within its epoch, as the operator finds more workloads. */
+export const memberCount = ({ left }: Pick<Placement, 'left'>): number => left?.members?.length ?? 0;
+
+export const isAnswerTo = (result: OrderResult, move: Omit<Placement, 'state'>): boolean =>
+  result.move === moveIdOf(move) && result.members >= memberCount(move);
+
 export const resultFor = (
   report: AgentReport | undefined,
   { scenario, move }: Pick<FenceOrder, 'scenario' | 'move'>,
 ): OrderResult | undefined =>
-  report?.results.find((one) => one.scenario === scenarioLabel(scenario) && one.epoch === move.epoch);
-
-/**
- * What the operator wants from the agent of the region that an application has left, between moves. The state
- * `PreviousUnreachable` already excludes every doubt about the placement itself.
- */
-export function standingOrder(
-  { placement, fencingState, dnsState }: DRScenarioStatus,
-  regions: ReadonlyMap<string, Pick<RegionFacts, 'verdict' | 'isUnreachable'>>,
-): 'fence' | 'check' | undefined {
-  if (placement?.left === undefined || placement.left.tooMany === true) return undefined;
-  if (placement.closedAt !== undefined)
-    return placement.settled !== true && regions.get(placement.left.region)?.isUnreachable === true
-      ? 'check'
-      : undefined;
-  const isInDoubt =
-    (placement.emergency === true && placement.state === 'Partial') ||
-    dnsState === 'Diverted' ||
-    regions.get(placement.active.region)?.verdict === 'Failed';
-  return fencingState === 'PreviousUnreachable' && !isInDoubt ? 'fence' : undefined;
-}
-
-/** Identifies a move even if a later scenario with the same name uses its epoch again. */
-export const moveIdOf = ({ move }: FenceOrder): string => `${move.epoch}@${move.startedAt}`;
+  report?.results.find((one) => one.scenario === scenarioLabel(scenario) && isAnswerTo(one, move));
 
 export interface OrderFacts {
   readonly region: string;
@@ -76,10 +62,10 @@ export function judgeOrder(
   order: FenceOrder,
   { region, tokens, fence, obeyed }: OrderFacts,
 ): 'fence' | 'keep' | 'removed' | 'outdated' | 'ignore' {
-  const { epoch, left, active } = order.move;
+  const { epoch, left, active, closedAt } = order.move;
   if (left.region !== region || active.region === region) return 'ignore';
   if (fence !== undefined && fence.epoch >= epoch)
     return fence.epoch === epoch && !isOpenIn(fence, region) ? 'keep' : 'outdated';
-  if (obeyed === moveIdOf(order) || order.token === undefined) return 'removed';
-  return tokens.includes(order.token) ? 'fence' : 'ignore';
+  if (obeyed === moveIdOf(order.move) || closedAt !== undefined) return 'removed';
+  return tokens.some((token) => token === order.token) ? 'fence' : 'ignore';
 }

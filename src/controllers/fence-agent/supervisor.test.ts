@@ -1,0 +1,145 @@
+import { expect, test } from 'vitest';
+import { scenarioSpec } from '../../../test/support/dr-execution/world.ts';
+import { manualClock } from '../../../test/support/manual-clock.ts';
+import { memoryCluster } from '../../../test/support/memory-cluster.ts';
+import { directoryStore } from '../../../test/support/store/directory-store.ts';
+import { withTestKey } from '../../../test/support/store/keyring.ts';
+import { agentConfig } from '../../api/fence-agent.ts';
+import { parseJson, textAt } from '../../api/fields.ts';
+import type { KubeObject } from '../../api/object.ts';
+import { seconds } from '../../domain/base/time.ts';
+import { AGENT_SECRET } from '../../domain/objects/own-names.ts';
+import { mailboxOf } from '../../recovery/fencing/agent-mailbox.ts';
+import type { Store } from '../../system/store/store.ts';
+import type { Update } from '../region-health/access-conditions.ts';
+import { agentSupervisor } from './supervisor.ts';
+
+const { signal } = new AbortController();
+const { region } = scenarioSpec.source;
+const EMPTY = { apiVersion: 'v1', kind: 'Secret', metadata: AGENT_SECRET };
+
+function aScenario(
+  credentialsSecret: string | undefined,
+  { strategy = 'Mover', path = '' } = {},
+): KubeObject {
+  const { replication } = scenarioSpec;
+  const volumes = { ...replication.volumes, mover: { ...replication.volumes.mover, credentialsSecret } };
+  const store = path === '' ? {} : { filesystem: { path } };
+  return {
+    apiVersion: 'antipode.dev/v1alpha1',
+    kind: 'DRScenario',
+    metadata: { namespace: 'dr', name: 'shop' },
+    status: {
+      acceptedSpec: { ...scenarioSpec, replication: { ...replication, volumes, store } },
+      volumes: [{ claim: 'shop/data', strategy, reason: '' }],
+    },
+  };
+}
+
+/** Its Azure container issues no temporary credentials. */
+function supervised(scenarios: readonly KubeObject[]) {
+  const [clock, files, conditions] = [
+    manualClock(),
+    new Map<string, Uint8Array>(),
+    new Map<string, Update>(),
+  ];
+  const inRegion = memoryCluster(region, { '': ['Secret'] });
+  inRegion.put(EMPTY);
+  const store: Store = withTestKey({
+    ...directoryStore('/nonexistent'),
+    list: async (prefix) => [...files.keys()].filter((name) => name.startsWith(prefix)),
+    get: async (name) => files.get(name),
+    put: async (name, body) => void (body instanceof Uint8Array && files.set(name, body)),
+  });
+  const health = { clusterUid: 'first', verdict: 'Healthy', reachable: 'True' };
+  const regionHealth = (): KubeObject => {
+    const { reachable: status, ...rest } = health;
+    const lastTransitionTime = '2026-01-01T00:00:00Z';
+    const reachable = { type: 'Reachable', status, reason: 'Checked', message: '', lastTransitionTime };
+    const metadata = { name: region };
+    return {
+      apiVersion: 'antipode.dev/v1alpha1',
+      kind: 'RegionHealth',
+      metadata,
+      status: { ...rest, conditions: [reachable] },
+    };
+  };
+  let count = 0;
+  const reconcile = agentSupervisor({
+    clock,
+    conditions,
+    agentStore: store,
+    watched: { regions: () => [regionHealth()], scenarios: () => scenarios, executions: () => [] },
+    clusters: { region: () => ({ kind: 'available', cluster: inRegion.cluster }) },
+    place: { azure: { account: 'backups', container: 'points', credentialsSecret: 'own' } },
+    stores: { at: ({ filesystem }) => (filesystem ? directoryStore('/nonexistent') : store) },
+    secrets: async (name) => ({ accountKey: name, unrelated: 'password' }),
+    random: () => 1 / (2 + count++),
+  });
+  const config = () =>
+    agentConfig.safeParse(
+      parseJson(atob(textAt(inRegion.all({ group: '', kind: 'Secret' })[0], 'data', 'config') ?? '')),
+    ).data;
+  const check = async (after = 0): Promise<string | undefined> => {
+    await clock.advance(seconds(after));
+    await reconcile({ name: region }, signal);
+    return conditions.get(region)?.reason;
+  };
+  const answer = async (): Promise<void> => {
+    const { cluster, key, term } = agentConfig.parse(config());
+    const mailbox = mailboxOf(store, cluster, key);
+    const { nonce } = await mailbox.list(signal);
+    await mailbox.publish({ term, challenge: '', echo: nonce, results: [] }, signal);
+  };
+  return { health, files, inRegion, config, check, answer };
+}
+
+async function watching() {
+  const world = supervised([aScenario(undefined)]);
+  await world.check();
+  await world.answer();
+  expect(await world.check()).toBe('AgentWatching');
+  return world;
+}
+
+test.each([
+  ['no scenario', [], undefined],
+  ['no mover', [aScenario(undefined, { strategy: 'SnapshotHandle' })], undefined],
+  ['movers only for another store', [aScenario('team', { path: '/team' })], undefined],
+  ["movers with the operator's key", [aScenario('team', { path: '/team' }), aScenario(undefined)], 'own'],
+  ['movers with a second key', [aScenario(undefined), aScenario('second')], 'second'],
+])('the agent of a region with %s gets no further access', async (_, scenarios, accountKey) => {
+  const { check, config } = supervised(scenarios);
+
+  expect(await check()).toBe(accountKey === undefined ? 'AgentUnchecked' : undefined);
+  expect(config()?.secrets).toEqual(accountKey && { agent: { accountKey } });
+});
+
+test("a cluster that replaces another is not credited with the old agent's answer", async () => {
+  const { health, inRegion, check, config } = await watching();
+  health.clusterUid = 'second';
+  inRegion.put(EMPTY);
+  await check();
+
+  expect(config()?.cluster).toBe('second');
+  expect(await check(9)).toBe('AgentSilent');
+});
+
+test('an agent that is lost with its nodes is found silent, although the API server answers', async () => {
+  const { health, check } = await watching();
+  health.verdict = 'Failed';
+  await check();
+
+  expect(await check(9)).toBe('AgentSilent');
+});
+
+test('a lost ping is sent again to a region that is cut off', async () => {
+  const { health, files, check, answer } = await watching();
+  health.reachable = 'False';
+  await check();
+  files.delete('antipode/agents/first/orders/ping.json');
+  expect(await check(9)).toBe('AgentSilent');
+  await answer();
+
+  expect(await check(15)).toBe('AgentWatching');
+});
