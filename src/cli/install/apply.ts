@@ -1,4 +1,5 @@
 /** Turns the plan of `install` into actions. Each starts from what the clusters have, so it can be repeated. */
+
 import { isDeepStrictEqual } from 'node:util';
 import { arrayAt, at, type Fields, isFields, numberAt, pick, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
@@ -12,6 +13,7 @@ import { leaseLock } from '../../system/kube/controller/lease-lock.ts';
 import { createIfAbsent } from '../../system/kube/requests.ts';
 import { DEPLOYMENTS, PODS } from '../../system/kube/resource-types.ts';
 import { FIRST_KEY_ACTIONS } from '../commands/key-command.ts';
+import { readLiveness } from '../connection/liveness.ts';
 import { REGIONS } from '../connection/read-overview.ts';
 import { styleOf } from '../context.ts';
 import { checkCrds } from '../doctor/crds.ts';
@@ -193,13 +195,15 @@ async function verify(
     );
 }
 
-/** The new Pod is ready before the old one has handed over the Lease. */
+/** The new Pod is ready before the old one has handed over the Lease, or the Lease of a dead one has been taken. */
 const awaitLeader = ({ site: { cluster }, namespace }: PlannedRelease, run: Run): Promise<void> =>
   waitUntil(run, async () => {
     const name = (await leaseLock(cluster, { namespace, name: leaseNameOf(undefined) }).read(run.signal))
       ?.record.holder;
     const pod = name ? await cluster.get(PODS, { namespace, name }, run.signal) : undefined;
-    return name && pod?.metadata.deletionTimestamp === undefined
+    const { liveness } = await readLiveness(cluster, { operatorNamespace: namespace }, run);
+    const isDead = liveness.operators.some(({ shard, state }) => shard === undefined && state === 'Stale');
+    return name && !isDead && pod?.metadata.deletionTimestamp === undefined
       ? undefined
       : `the operator has not become the leader: see the logs of its Pod in ${namespace}`;
   });

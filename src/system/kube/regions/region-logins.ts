@@ -48,8 +48,6 @@ export type Login = { readonly provider: RegionIdentity['provider'] } & (
   | { readonly kind: 'none'; readonly problem: string }
 );
 
-export type RegionLogins = ReturnType<typeof startRegionLogins>;
-
 const FIRST_TOKEN_WAIT = seconds(5);
 const ISSUE_DEADLINE = seconds(20);
 const MIN_INTERVAL = seconds(5);
