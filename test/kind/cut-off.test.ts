@@ -2,7 +2,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { waitFor } from '../../hack/harness/wait.ts';
 import { addressOf, onAnyNode } from '../../hack/kind/clusters.ts';
-import { shopWith } from '../../hack/kind/follow.ts';
 import { compareOrders, sql } from '../../hack/kind/orders.ts';
 import type { Cluster } from '../../hack/lab/types.ts';
 import { executionOfShop, makeSite, type Site } from './site.ts';
@@ -28,8 +27,7 @@ async function setRoute(state: 'cut' | 'open'): Promise<void> {
 
 beforeAll(async () => {
   site = await makeSite('apart');
-  for (const section of ['1', '2']) await site.follow('quick-start', section);
-  await site.follow('quick-start', '3', shopWith({ rpo: '1m' }));
+  for (const section of ['1', '2', '3']) await site.follow('quick-start', section);
 }, 3_600_000);
 
 afterAll(async () => {
