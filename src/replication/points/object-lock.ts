@@ -67,9 +67,6 @@ export type KnownLocks = Map<string, Instant>;
 /** Locks last a quarter longer than the period, so that each file needs only four requests per period. */
 export const LOCK_MARGIN = 1.25;
 
-/** For a bucket with Object Lock whose scenario names no period. It covers a weekend. */
-export const DEFAULT_LOCK_HOURS = 72;
-
 /**
  * Locks the points, and the volume data that has existed since the newest was captured. Deduplicated data is shared
  * by old and new points, so its locks are extended.

@@ -21,7 +21,9 @@ export async function regionCredentials(
   request: IssueRequest,
   signal: AbortSignal,
 ): Promise<{ readonly credentials: AwsCredentials | undefined; readonly expiresAt?: Instant }> {
-  const issued = secondKey === undefined ? await store.issue?.(request, signal) : undefined;
+  // A team may name the installation's Secret, and that is no second key.
+  const isLimited = secondKey !== undefined && secondKey !== s3.credentialsSecret;
+  const issued = isLimited ? undefined : await store.issue?.(request, signal);
   if (typeof issued === 'object') return issued;
   const spec = { ...s3, credentialsSecret: secondKey ?? s3.credentialsSecret };
   return readSettings(spec, secrets, signal, secondKey && 'volumes.mover.credentialsSecret');

@@ -198,6 +198,7 @@ const EXPLANATIONS: readonly Explanation[] = [
 /** Transient server and network errors, in addition to HTTP 429 and 5xx. */
 const TRANSIENT_ERRORS: ReadonlySet<string> = new Set([
   'SlowDown',
+  'Throttling',
   'RequestTimeout',
   'OperationAborted',
   'ConditionalRequestConflict',

@@ -5,8 +5,10 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { s3 as s3Spec } from '../../api/v1alpha1/dr-scenario-store.ts';
 import { type Clock, instant, minutes, tick } from '../../domain/base/time.ts';
 import { regionCredentials } from './region-credentials.ts';
+import { USER_CREDENTIALS } from './secrets.ts';
 import type { IssueRequest } from './store.ts';
 import { storeOpener } from './system-stores.ts';
+import { isOutage } from './system-sts.ts';
 
 const { signal } = new AbortController();
 const REQUEST: IssueRequest = { scope: { read: ['own/'] }, life: minutes(12 * 60) };
@@ -17,6 +19,8 @@ const healthy = () => ({
   /** What a session may list. */
   reach: 'own/',
   isReadOnly: false,
+  outsideStatus: 403,
+  throttled: 0,
   now: 0,
   sessions: 0,
   keys: new Set<string>(),
@@ -31,6 +35,8 @@ function answer(method: string, url: URL, isSession: boolean, form: URLSearchPar
   if (method === 'POST') {
     const life = Number(form.get('DurationSeconds'));
     if (bucket.tokenStatus !== 200) return error(bucket.tokenStatus, 'Refused');
+    if (bucket.throttled-- > 0)
+      return [400, '<ErrorResponse><Error><Code>Throttling</Code></Error></ErrorResponse>'];
     if (life > bucket.maxSeconds) return error(400, 'InvalidParameterValue');
     bucket.sessions += 1;
     const fields = `<AccessKeyId>session-${bucket.sessions}</AccessKeyId><SecretAccessKey>s</SecretAccessKey><SessionToken>t</SessionToken><Expiration>${new Date(bucket.now + life * 1000).toISOString()}</Expiration>`;
@@ -42,7 +48,7 @@ function answer(method: string, url: URL, isSession: boolean, form: URLSearchPar
   const prefix = url.searchParams.get('prefix');
   if (prefix !== null)
     return isSession && !prefix.startsWith(bucket.reach)
-      ? error(403, 'AccessDenied')
+      ? error(bucket.outsideStatus, 'AccessDenied')
       : [200, '<ListBucketResult/>'];
   if (method === 'PUT' && bucket.isReadOnly) return error(403, 'AccessDenied');
   if (method === 'PUT') bucket.keys.add(url.pathname);
@@ -67,10 +73,10 @@ afterEach(async () => {
 });
 
 /** @returns what a new process hands to a region */
-function anOperator(secondKey?: string) {
+function anOperator(secondKey?: string, credentialsSecret = 'whole') {
   const address = server.address();
   const endpoint = `http://127.0.0.1:${typeof address === 'object' ? address?.port : 0}`;
-  const s3 = s3Spec.parse({ bucket: 'points', endpoint, forcePathStyle: true, credentialsSecret: 'whole' });
+  const s3 = s3Spec.parse({ bucket: 'points', endpoint, forcePathStyle: true, credentialsSecret });
   const secrets = async (name: string) => ({ accessKeyId: btoa(name), secretAccessKey: btoa('secret') });
   const clock: Clock = {
     now: () => instant(bucket.now),
@@ -160,4 +166,39 @@ test('an unrecorded request writes nothing', async () => {
   await anOperator()({ ...REQUEST, isUnrecorded: true });
 
   expect(bucket.keys.size).toBe(0);
+});
+
+test("the store's own Secret is no second key", async () => {
+  expect(await anOperator('whole')()).toMatchObject({ id: 'session-1' });
+});
+
+test('throttling neither shortens a session nor gives the key away', async () => {
+  const handOut = anOperator();
+  bucket.throttled = 1;
+
+  await expect(handOut()).rejects.toMatchObject({ code: 'StoreUnavailable' });
+  expect(await handOut()).toEqual({ id: 'session-1', expiresAt: REQUEST.life });
+});
+
+test('an outage does not prove that a session has limits', async () => {
+  bucket.outsideStatus = 503;
+
+  await expect(anOperator()()).rejects.toMatchObject({ code: 'StoreUnavailable' });
+});
+
+test('a recovery without the operator goes on while the token service is down', async () => {
+  bucket.tokenStatus = 503;
+
+  expect(await anOperator(undefined, USER_CREDENTIALS)()).toEqual({ id: USER_CREDENTIALS });
+});
+
+test.each([
+  [{ $metadata: { httpStatusCode: 503 } }, true],
+  [{ $metadata: { httpStatusCode: 500 } }, true],
+  [{ $metadata: { httpStatusCode: 403 } }, false],
+  [{ code: 'ETIMEDOUT' }, false],
+])('on AWS, %j is an outage: %s', (fields, expected) => {
+  expect(isOutage(s3Spec.parse({ bucket: 'points' }), Object.assign(new Error('failed'), fields))).toBe(
+    expected,
+  );
 });

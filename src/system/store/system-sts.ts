@@ -22,8 +22,9 @@ const REUSE = minutes(10);
 export function s3Issuer(spec: S3StoreSpec, store: Store, deps: S3Deps): Issue {
   const [{ clock }, marker] = [deps, `${MARKERS}${spec.credentialsSecret}`];
   const answers = new Map<string, { answer: Issued | string; staleAt: number; droppedAt: number }>();
-  // The next user's key may have no right to issue credentials, and that must not stop their recovery.
-  let needsMarker = spec.credentialsSecret !== USER_CREDENTIALS;
+  // A recovery without the operator has no second key, so the token service must not be able to stop it.
+  const isUsers = spec.credentialsSecret === USER_CREDENTIALS;
+  let needsMarker = !isUsers;
   let ability: 'Unknown' | 'Issues' | 'Lacks' = 'Unknown';
 
   const issue = async (settings: S3Settings, request: IssueRequest, signal: AbortSignal) => {
@@ -37,9 +38,9 @@ export function s3Issuer(spec: S3StoreSpec, store: Store, deps: S3Deps): Issue {
     return answer;
   };
   const whyUnable = async ({ message, cause }: StoreError, signal: AbortSignal): Promise<string> => {
-    // Only AWS has another host for tokens, which a firewall may block for good.
-    const isOutage = !isAws(spec) && isTransientS3Error(cause) && statusOf(cause) !== 500;
-    if (isOutage ? ability !== 'Lacks' : ability === 'Issues' || (await exists(store, marker, signal))) {
+    if (isUsers) return message;
+    const isDown = isOutage(spec, cause);
+    if (isDown ? ability !== 'Lacks' : ability === 'Issues' || (await exists(store, marker, signal))) {
       const remedy = 'repair the token service, or set spec.replication.volumes.mover.credentialsSecret';
       throw new StoreError('StoreUnavailable', `${message}, and no region gets its key instead: ${remedy}`);
     }
@@ -66,6 +67,10 @@ export function s3Issuer(spec: S3StoreSpec, store: Store, deps: S3Deps): Issue {
     return answer;
   };
 }
+
+/** Only AWS has another host for tokens, which a firewall may block for good. Some servers without any answer 500. */
+export const isOutage = (spec: S3StoreSpec, cause: unknown): boolean =>
+  isTransientS3Error(cause) && statusOf(cause) !== (isAws(spec) ? undefined : 500);
 
 function refusal({ bucket }: S3StoreSpec, what: string, cause?: unknown): StoreError {
   const detail = cause instanceof Error ? ` (${detailOf(cause)})` : '';
@@ -94,7 +99,7 @@ async function ask(
   } catch (error) {
     abortSignal.throwIfAborted();
     const shorter = LIMITS.find((limit) => limit < life);
-    if (statusOf(error) !== 400 || shorter === undefined)
+    if (statusOf(error) !== 400 || isTransientS3Error(error) || shorter === undefined)
       throw refusal(spec, 'no temporary credentials', withoutCredentials(error, settings));
     return await ask(spec, settings, { scope, life: shorter }, deps, abortSignal);
   } finally {
@@ -115,4 +120,5 @@ async function tryOut(spec: S3StoreSpec, session: Issued, scope: Scope, deps: S3
     throw refusal(spec, 'temporary credentials that fail', sdkErrorOf(inside));
   const outside = await orError(limited.list(MARKERS, signal), StoreError, signal);
   if (!(outside instanceof StoreError)) throw refusal(spec, 'temporary credentials without limits');
+  if (isOutage(spec, sdkErrorOf(outside))) throw refusal(spec, 'untested credentials', sdkErrorOf(outside));
 }

@@ -13,12 +13,8 @@ import {
 } from '../../../domain/base/time.ts';
 import { wasVerified } from '../../../domain/data/points/point-data.ts';
 import { newestFirst } from '../../../domain/data/points/point-order.ts';
-import {
-  DEFAULT_LOCK_HOURS,
-  type KnownLocks,
-  type LockRequest,
-  lockPoints,
-} from '../../../replication/points/object-lock.ts';
+import { defaultLockPeriod } from '../../../domain/records/access/stores.ts';
+import { type KnownLocks, type LockRequest, lockPoints } from '../../../replication/points/object-lock.ts';
 import { orError } from '../../../system/runtime/deadline.ts';
 import { StoreError } from '../../../system/store/store.ts';
 import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
@@ -30,6 +26,7 @@ import { identityOf, type ScenarioInputs } from '../inputs.ts';
 
 export interface ObjectLockRequest extends Omit<LockRequest, 'settings'> {
   readonly spec: DRScenarioSpec;
+  readonly defaultPeriod: string;
 }
 
 export interface ObjectLockResult {
@@ -81,7 +78,12 @@ function objectLockRequestOf(
   const [newest] = points;
   if (spec?.replication.store.s3 === undefined || newest === undefined) return undefined;
   const capturedAt = fromRfc3339(newest.capturedAt);
-  return { scenario: identityOf(inputs), spec, points: points.map(({ name }) => name), capturedAt };
+  const scenario = identityOf(inputs);
+  const defaultPeriod = defaultLockPeriod(spec.replication.store, {
+    ...scenario,
+    policy: inputs.accessPolicy,
+  });
+  return { scenario, spec, points: points.map(({ name }) => name), capturedAt, defaultPeriod };
 }
 
 function createObjectLocks(deps: ObjectLockDeps): BackgroundJobs<ObjectLockRequest, ObjectLockResult> {
@@ -118,7 +120,7 @@ async function lock(
   const found = asked || !history ? undefined : await orError(history(signal), StoreError, signal);
   const unlocked = { condition: undefined, known, refreshAfter: DEFAULT_INTERVAL };
   if (found instanceof StoreError) return last?.condition === undefined ? unlocked : failed(found);
-  const settings = asked ?? (found?.lockMode && { period: `${DEFAULT_LOCK_HOURS}h`, mode: found.lockMode });
+  const settings = asked ?? (found?.lockMode && { period: request.defaultPeriod, mode: found.lockMode });
   if (settings === undefined) return { ...unlocked, refreshAfter: MAX_INTERVAL };
   const locking = lockPoints(versions, { ...request, settings }, known, clock.now(), signal);
   const until = await orError(locking, StoreError, signal);

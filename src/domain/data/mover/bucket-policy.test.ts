@@ -24,6 +24,10 @@ test('the longest names fit into a session policy', () => {
 test.each([
   [{ region: 'cn-north-1' }, 'arn:aws-cn:', true],
   [{ endpoint: 'https://s3.eu-central-1.amazonaws.com' }, 'arn:aws:', true],
+  [{ endpoint: 'https://s3.amazonaws.com' }, 'arn:aws:', true],
+  [{ endpoint: 'https://bucket.vpce-1a.s3.eu-west-1.vpce.amazonaws.com' }, 'arn:aws:', true],
+  [{ endpoint: 'https://s3-1a.elb.eu-west-1.amazonaws.com' }, 'arn:aws:', false],
+  [{ endpoint: 'http://ec2-192-0-2-1.compute-1.amazonaws.com:9000' }, 'arn:aws:', false],
   [{ region: 'cn-north-1', endpoint: 'https://amazonaws.com.example.org' }, 'arn:aws:', false],
 ])('%o has the partition %s, and KMS only on AWS', (spec, partition, hasKms) => {
   const text = textOf(spec, 'dr.shop/shop.db', 'Add');

@@ -9,8 +9,9 @@ export interface Scope {
   readonly remove?: readonly string[];
 }
 
+/** A server of the user's own may have the name of an EC2 instance or of a load balancer. */
 export const isAws = ({ endpoint }: S3StoreSpec): boolean =>
-  endpoint === undefined || /\.amazonaws\.com(\.cn)?(:\d+)?$/.test(endpoint);
+  endpoint === undefined || /^(?!.*\.elb\.).*[./]s3([.-].+)?\.amazonaws\.com(\.cn)?(:\d+)?$/.test(endpoint);
 
 /** STS accepts 2,048 characters, so a longer policy gets a wildcard in the middle of each path. */
 const MAX_LENGTH = 2048;

@@ -18,6 +18,20 @@ export interface StoreUser extends Requester {
 
 /** Nobody can shorten a Compliance lock, and the bucket's owner pays for it. */
 const DEFAULT_MAX_LOCK = '720h';
+/** For a bucket with Object Lock whose scenario names no period. It covers a weekend. */
+export const DEFAULT_LOCK_HOURS = 72;
+
+/** The default period, or the longest that the entries for the store allow. */
+export function defaultLockPeriod(store: StoreSpec, { namespace, policy }: Requester): string {
+  const limits = (policy.stores ?? [])
+    .filter((entry) => typeof entry !== 'string')
+    .filter(({ scenariosIn, use }) => use === 'Store' && covers(scenariosIn, namespace))
+    .filter(({ location }) => isBelow(bucketUrl(store) ?? '', location))
+    .map(({ maxLockPeriod = DEFAULT_MAX_LOCK }) => maxLockPeriod);
+  const byLength = (a: string, b: string): number => (parseDuration(a) ?? 0) - (parseDuration(b) ?? 0);
+  const [usual, longest] = [`${DEFAULT_LOCK_HOURS}h`, limits.toSorted(byLength).at(-1)];
+  return longest !== undefined && byLength(longest, usual) < 0 ? longest : usual;
+}
 
 /**
  * The installation's store needs no entry, because each scenario has its own folders there.

@@ -6,6 +6,7 @@ import { store as storeSpec } from '../../../../api/v1alpha1/dr-scenario-store.t
 import { REPOSITORIES } from '../../../../domain/data/mover/repository.ts';
 import type { Keyring } from '../../../../domain/objects/point-format/recovery-key.ts';
 import { recentReads } from '../../../../system/store/recent-reads.ts';
+import { StoreError } from '../../../../system/store/store.ts';
 import { currentRepository, whyNotWritable } from './current-repository.ts';
 
 const { signal } = new AbortController();
@@ -67,4 +68,24 @@ test('a repository that restic has created since the last read does not count as
   bucket.objects.set(`${REPOSITORIES}${FIRST}/config`, Buffer.from('config'));
 
   expect(await current()).toBe(FIRST);
+});
+
+test('with the default lock, an outage does not make a deleted repository look new', async () => {
+  const s3 = { bucket: 'points', region: 'eu', forcePathStyle: true };
+  const store = bucketStore(new Bucket(() => 1), s3, async (_, work) => work());
+  const refusal = (code: StoreError['code'], hasVersions: boolean) => {
+    const list = () => Promise.reject(new StoreError(code, code));
+    const versions = store.versions && { ...store.versions, list };
+    const history = async () => ({ hasVersions, lockMode: undefined });
+    const mover = { bucket: storeSpec.parse({ s3 }), secrets: async () => undefined };
+    return whyNotWritable(
+      FIRST,
+      { ...mover, store: { ...store, history, ...(versions && { versions }) } },
+      signal,
+    );
+  };
+
+  await expect(refusal('StoreUnavailable', true)).rejects.toThrow('StoreUnavailable');
+  expect(await refusal('StoreUnavailable', false)).toBeUndefined();
+  expect(await refusal('StoreReadOnly', true)).toBeUndefined();
 });

@@ -9,9 +9,11 @@ import {
   rotatedRepository,
   withoutKeySuffix,
 } from '../../../../domain/data/mover/repository.ts';
+import { orError } from '../../../../system/runtime/deadline.ts';
 import { emptyIfOversized } from '../../../../system/store/limits.ts';
 import { recently } from '../../../../system/store/recent-reads.ts';
-import { knownVersions, readHealth } from '../../../points/repositories.ts';
+import { StoreError } from '../../../../system/store/store.ts';
+import { readHealth } from '../../../points/repositories.ts';
 import { type MoverAccess, type MoverDeps, type RepositoryName, recoveryKeys } from '../access.ts';
 
 /**
@@ -56,9 +58,13 @@ async function awaitsUndelete(
     (await emptyIfOversized(recently(store, 'step').get(config, signal))) !== undefined
   )
     return false;
-  const versions = await (bucket?.s3?.objectLock === undefined
-    ? knownVersions(store, config, signal)
-    : store.versions.list(config, signal));
+  const versions = await orError(store.versions.list(config, signal), StoreError, signal);
+  if (versions instanceof StoreError) {
+    // Without a lock in the spec, the server or the key may be unable to list versions.
+    const isOutage = versions.code === 'StoreUnavailable' && (await store.history?.(signal))?.hasVersions;
+    if (isOutage === true || bucket?.s3?.objectLock !== undefined) throw versions;
+    return false;
+  }
   // restic may have created the config since it was read.
   const written = versions.filter(({ key, isDeleteMarker }) => key === config && !isDeleteMarker);
   return written.length > 0 && !written.some(({ isLatest }) => isLatest);

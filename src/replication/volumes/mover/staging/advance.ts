@@ -5,6 +5,7 @@
 
 import { type KubeObject, objectKey } from '../../../../api/object.ts';
 import { millis } from '../../../../domain/base/time.ts';
+import { needsOnlyComparison } from '../../../../domain/data/mover/fill-journal.ts';
 import type { StagingAction } from '../../../../domain/data/mover/staging-action.ts';
 import {
   nextInSuccession,
@@ -19,6 +20,8 @@ import { snapshotTimeoutOf } from '../../../../domain/data/volumes/snapshots.ts'
 import { KubeError } from '../../../../system/kube/errors.ts';
 import { getOne, patchOne, removeOne } from '../../../../system/kube/requests.ts';
 import { PODS } from '../../../../system/kube/resource-types.ts';
+import { orError } from '../../../../system/runtime/deadline.ts';
+import { StoreError } from '../../../../system/store/store.ts';
 import type { StagingProgress } from '../../../volume-requests.ts';
 import { hasVolume } from '../../kinds.ts';
 import { volumeOfClaim, volumesInFolderOf } from '../../persistent-volumes.ts';
@@ -157,7 +160,11 @@ async function perform(
       return typeof created === 'string' ? { kind: 'failed', message: created } : undefined;
     }
     case 'StartPod': {
-      const started = await startFill(action, staging, signal);
+      const started = await orError(startFill(action, staging, signal), StoreError, signal);
+      if (started instanceof StoreError) {
+        if (!needsOnlyComparison(action.staged.metadata.annotations, goalOf(staging))) throw started;
+        return { kind: 'waiting', message: withWayOut(started.message, action.staged, staging) };
+      }
       return started.kind === 'failed'
         ? { ...started, message: withWayOut(started.message, action.staged, staging) }
         : started;

@@ -15,6 +15,7 @@ import { evidencePatch } from '../../../../domain/data/mover/volume-evidence.ts'
 import { keySecretData } from '../../../../domain/objects/point-format/recovery-key.ts';
 import { PERSISTENT_VOLUMES, PODS, PVCS } from '../../../../system/kube/resource-types.ts';
 import { createSlots } from '../../../../system/runtime/slots.ts';
+import { StoreError } from '../../../../system/store/store.ts';
 import { createTransfers } from '../../transfers.ts';
 import { moverMarks } from '../marks.ts';
 import { advance } from './advance.ts';
@@ -253,4 +254,19 @@ test('a volume gets the access modes of the PVC that it is reserved for', async 
     await reserve(volume, { ...staging, claim: withModes(['ReadOnlyMany']) }, never);
 
   expect(volumes()).toMatchObject([{ spec: { accessModes: ['ReadOnlyMany'] } }]);
+});
+
+test('a comparison that gets no credentials names the way to use the pre-filled volume', async () => {
+  const { memory, staging } = situation({ request: 10, capacity: 10 }, 'HandOver');
+  const old = await memory.cluster.get(PVCS, { namespace: 'antipode-data', name: 'old' }, never);
+  if (old === undefined) throw new Error('no pre-filled volume');
+  memory.put({ ...old, metadata: { ...old.metadata, annotations: { [HOLDS_ANNOTATION]: restic.snapshot } } });
+  const issue = () => Promise.reject(new StoreError('StoreUnavailable', 'no tokens'));
+  const bucket = { s3: { bucket: 'points', region: 'eu', forcePathStyle: true } };
+  const mover = { ...staging.mover, bucket, store: { ...staging.mover.store, issue } };
+
+  expect(await advance({ ...staging, mover }, never)).toMatchObject({
+    kind: 'waiting',
+    message: expect.stringMatching(`^no tokens.*${COMPARED_ANNOTATION}=skip`),
+  });
 });
