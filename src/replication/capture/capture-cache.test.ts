@@ -220,11 +220,12 @@ afterEach(() => rm(root, { recursive: true, force: true }));
 
 const loadLast = () => loadLastCapture({ store, cache, clock, log }, draft.scenario, signal);
 
-async function flipAByte(file: string): Promise<void> {
+/** A manifest must stay valid base64, which a flipped bit of its random ciphertext need not. */
+async function changeAByte(file: string): Promise<void> {
   const path = join(root, file);
   const body = await readFile(path);
   const middle = body.length >> 1;
-  body[middle] = (body[middle] ?? 0) ^ 1;
+  body[middle] = body[middle] === 0x41 ? 0x42 : 0x41;
   await writeFile(path, body);
 }
 
@@ -232,7 +233,7 @@ test.each(['archive', 'manifest'] as const)(
   'a point with a corrupt %s passes the existence check, and is evicted when it is next read back',
   async (part) => {
     const { name } = point.manifest;
-    await flipAByte(part === 'archive' ? encryptedArchiveKey(name) : manifestKey(name));
+    await changeAByte(part === 'archive' ? encryptedArchiveKey(name) : manifestKey(name));
     expect(await isStored(store, point, signal)).toBe(true);
     await clock.advance(millis(REVERIFY_INTERVAL - 1));
     expect(await loadLast()).toMatchObject({ last: { point }, warnings: [] });
