@@ -3,7 +3,7 @@ import type { S3StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
 import { bucketPolicy, isAws } from '../../domain/data/mover/bucket-policy.ts';
 import { REPOSITORIES } from '../../domain/data/mover/repository.ts';
 import { accessOf } from '../../domain/data/mover/repository-use.ts';
-import { DEFAULT_LOCK_HOURS } from '../../domain/records/access/stores.ts';
+import { DEFAULT_LOCK_HOURS } from '../../domain/records/scenario/defaults.ts';
 import { AGENTS } from '../../recovery/fencing/agent-mailbox.ts';
 import { LOCK_MARGIN } from '../../replication/points/object-lock.ts';
 import { orError } from '../../system/runtime/deadline.ts';

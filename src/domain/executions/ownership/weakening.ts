@@ -2,8 +2,7 @@
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { parseDuration } from '../../base/time.ts';
 import { isBucket } from '../../objects/point-format/store-url.ts';
-import { DEFAULT_LOCK_HOURS } from '../../records/access/stores.ts';
-import { DEFAULT_RECENT, testInterval } from '../../records/scenario/defaults.ts';
+import { DEFAULT_LOCK_HOURS, DEFAULT_RECENT, testInterval } from '../../records/scenario/defaults.ts';
 
 const durationOr = (text: string | undefined, absent: number): number => parseDuration(text) ?? absent;
 const MODES = { Manual: 0, AutomaticWithApproval: 1, Automatic: 2 } as const;

@@ -2,6 +2,7 @@
  * Checks stores and replicated buckets against the chart value `access.stores`. The scenario chooses the server, but
  * the credentials are the administrator's, so an entry binds each Secret to the locations that may receive it. Pure.
  */
+
 import { normalize } from 'node:path/posix';
 import { isDeepStrictEqual } from 'node:util';
 import type { ScopedStore, StoreEntry } from '../../../api/allowlists.ts';
@@ -9,6 +10,7 @@ import type { ReplicatorSpec } from '../../../api/v1alpha1/dr-scenario-replicato
 import type { StoreSpec } from '../../../api/v1alpha1/dr-scenario-store.ts';
 import { parseDuration } from '../../base/time.ts';
 import { bucketOf, bucketUrl } from '../../objects/point-format/store-url.ts';
+import { DEFAULT_LOCK_HOURS } from '../scenario/defaults.ts';
 import { covers, isAdministrator, type Requester } from './grant.ts';
 
 export interface StoreUser extends Requester {
@@ -18,8 +20,6 @@ export interface StoreUser extends Requester {
 
 /** Nobody can shorten a Compliance lock, and the bucket's owner pays for it. */
 const DEFAULT_MAX_LOCK = '720h';
-/** For a bucket with Object Lock whose scenario names no period. It covers a weekend. */
-export const DEFAULT_LOCK_HOURS = 72;
 
 /** The default period, or the longest that the entries for the store allow. */
 export function defaultLockPeriod(store: StoreSpec, { namespace, policy }: Requester): string {

@@ -15,6 +15,9 @@ export const AUTO_METHODS: readonly MethodName[] = ['Mover', 'SnapshotHandle', '
 /** A week of history, for the points that cost only what has changed. */
 export const DEFAULT_RECENT = { hourly: 24, daily: 7 } as const;
 
+/** For a bucket with Object Lock whose scenario names no period. It covers a weekend. */
+export const DEFAULT_LOCK_HOURS = 72;
+
 /** Undefined if DR tests run only on request. */
 export const testInterval = ({ verification }: Pick<DRScenarioSpec, 'verification'>): Millis | undefined =>
   verification.scheduled === false ? undefined : parseDuration(verification.every ?? '168h');
