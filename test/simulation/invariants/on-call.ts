@@ -152,6 +152,13 @@ const RESPONSES: readonly (readonly [RegExp, (given: Case) => unknown])[] = [
   [/reserve (\S+) for its intended PVC .* or delete it/, removeOrphanedVolume],
   [/a LimitRange denies it/, removeLeftLimitRanges],
   [/kubectl dr key install/, installKey],
+  [
+    /(.*)delete the existing object if it is not needed.*next: complete the failover/,
+    (given) => {
+      removeForeign(given.world, given.value);
+      return failOver(given);
+    },
+  ],
   [/(.*)delete the existing object if it is not needed/, ({ world, value }) => removeForeign(world, value)],
   [/waiting for the failover of \S+\/(\S+) .* To start without it/, startWithoutDependency],
   [

@@ -64,14 +64,16 @@ export const moved: Rule = (facts) => {
   // The reversal waits for fencing, whose errors may need a person.
   const fenced = fencingStateOf(scenario.status);
   const fencing = fenced?.kind === 'InProgress' ? `. Fencing is not complete: ${fenced.message}` : '';
+  const isPartial = scenario.status.placement?.state === 'Partial';
+  const failed = isPartial && facts.failed?.status.steps?.find(({ phase }) => phase === 'Failed');
+  const cause = failed ? `. The step ${failed.id} failed: ${failed.message}` : '';
   return {
     urgency: 'Moved',
     state: `${move}, not protected`,
-    why: `nothing is replicated from ${activeRegionOf(scenario)}: if it fails, all changes made there are lost${lastFailover}${fencing}`,
+    why: `nothing is replicated from ${activeRegionOf(scenario)}: if it fails, all changes made there are lost${lastFailover}${cause}${fencing}`,
     next: reprotectionAdvice(scenario),
     // Otherwise replication is reversed within seconds.
-    notifies:
-      specOf(scenario).failover.reprotect === 'Manual' || scenario.status.placement?.state === 'Partial',
+    notifies: specOf(scenario).failover.reprotect === 'Manual' || isPartial,
     cause: conditionOf(facts, 'Fenced')?.reason,
   };
 };
