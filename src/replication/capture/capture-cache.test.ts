@@ -252,7 +252,7 @@ test.each(['archive', 'manifest'] as const)(
 test('an intact point is kept and is not read again until the next interval', async () => {
   await clock.advance(REVERIFY_INTERVAL);
   expect(await loadLast()).toMatchObject({ last: { point, verifiedAt: clock.tick() }, warnings: [] });
-  await flipAByte(encryptedArchiveKey(point.manifest.name));
+  await changeAByte(encryptedArchiveKey(point.manifest.name));
   expect(await loadLast()).toMatchObject({ last: { point } });
   await clock.advance(REVERIFY_INTERVAL);
   expect(await loadLast()).toMatchObject({ last: undefined });
