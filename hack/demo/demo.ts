@@ -223,4 +223,5 @@ async function main(environment: NodeJS.ProcessEnv): Promise<number> {
   }
 }
 
-process.exitCode = await main(process.env);
+// After a failure, the database's writer would keep the process alive.
+process.exit(await main(process.env));

@@ -25,7 +25,7 @@ metadata: { name: shop, namespace: dr }
 spec:
   source: { region: eu-west }
   recovery: { region: eu-north }
-  objectives: { rpo: 30s, rto: 2m }
+  objectives: { rpo: 1m, rto: 2m }
   resources: { namespaces: [shop, shop-data] }
   # That is enough to protect the shop. The rest adds automatic failover, a check of its orders, and DNS.
   # A busy machine can miss the RPO, which by default would block the failover.
