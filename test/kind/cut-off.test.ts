@@ -3,8 +3,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { waitFor } from '../../hack/harness/wait.ts';
 import { addressOf, onAnyNode } from '../../hack/kind/clusters.ts';
 import { compareOrders, sql } from '../../hack/kind/orders.ts';
-import type { Cluster } from '../../hack/lab/types.ts';
-import { executionOfShop, makeSite, type Site } from './site.ts';
+import { executionOfShop, hasPods, makeSite, type Site } from './site.ts';
 
 const timeout = 1_800_000;
 const MAX_STOP_MILLIS = 30_000;
@@ -35,18 +34,6 @@ afterAll(async () => {
   await Promise.all([setRoute('open'), scaleOperator(1)]);
   await site.remove();
 }, 300_000);
-
-async function hasPods(region: Cluster): Promise<boolean> {
-  const namespaces = await region.kubectl([
-    'get',
-    'pods',
-    '-A',
-    '-o',
-    'jsonpath={.items[*].metadata.namespace}',
-    '--field-selector=status.phase!=Succeeded,status.phase!=Failed',
-  ]);
-  return namespaces.split(' ').some((namespace) => namespace === 'shop' || namespace === 'shop-data');
-}
 
 /** Runs a failover, and checks that the source stops in time and before the recovery region starts. */
 async function failOver(command: () => Promise<void>) {

@@ -2,8 +2,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { waitFor } from '../../hack/harness/wait.ts';
 import { compareOrders, sql } from '../../hack/kind/orders.ts';
-import type { Cluster } from '../../hack/lab/types.ts';
-import { executionOfShop, makeSite, type Site } from './site.ts';
+import { executionOfShop, hasPods, makeSite, type Site } from './site.ts';
 
 let site: Site;
 
@@ -12,18 +11,6 @@ beforeAll(async () => {
   for (const section of ['1', '2', '3']) await site.follow('quick-start', section);
 }, 3_600_000);
 afterAll(() => site?.remove(), 300_000);
-
-async function hasPods(region: Cluster): Promise<boolean> {
-  const namespaces = await region.kubectl([
-    'get',
-    'pods',
-    '-A',
-    '-o',
-    'jsonpath={.items[*].metadata.namespace}',
-    '--field-selector=status.phase!=Succeeded,status.phase!=Failed',
-  ]);
-  return namespaces.split(' ').some((namespace) => namespace === 'shop' || namespace === 'shop-data');
-}
 
 test('no acknowledged order is lost, and the regions never run the shop at once', async () => {
   const { source, recovery } = site.clusters;

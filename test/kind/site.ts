@@ -9,7 +9,7 @@ import { bash, kindDirectory } from '../../hack/kind/bash.ts';
 import { downClusters, type Storage, s3Endpoint, shopIn, upClusters } from '../../hack/kind/clusters.ts';
 import { follow } from '../../hack/kind/follow.ts';
 import { countOrders } from '../../hack/kind/orders.ts';
-import type { Clusters } from '../../hack/lab/types.ts';
+import { type Cluster, type Clusters } from '../../hack/lab/types.ts';
 import type { DRExecutionSpec, DRExecutionStatus } from '../../src/api/v1alpha1/dr-execution.ts';
 
 const ROOT = join(import.meta.dirname, '..', '..');
@@ -88,6 +88,19 @@ export async function executionOfShop(
   const newest = executions.findLast(({ spec }) => spec.scenario === 'shop' && spec.kind === kind);
   if (newest === undefined) throw new Error(`the shop has no ${kind}`);
   return newest.status;
+}
+
+/** Whether the region has Pods of the shop that have not ended. */
+export async function hasPods(region: Cluster): Promise<boolean> {
+  const namespaces = await region.kubectl([
+    'get',
+    'pods',
+    '-A',
+    '-o',
+    'jsonpath={.items[*].metadata.namespace}',
+    '--field-selector=status.phase!=Succeeded,status.phase!=Failed',
+  ]);
+  return namespaces.split(' ').some((namespace) => namespace === 'shop' || namespace === 'shop-data');
 }
 
 /** The result of a region outage. Times are in milliseconds. */

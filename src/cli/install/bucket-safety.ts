@@ -14,7 +14,7 @@ const FOLDERS = [REPOSITORIES, AGENTS] as const;
 const EXPOSED = 'so both regions get the key that can delete all recovery points';
 const SECOND_KEY = `create a second key for ${FOLDERS.join(' and ')}, and name its Secret in each scenario's replication.volumes.mover.credentialsSecret`;
 const NO_VERSIONS =
-  'the bucket has no versioning, so whoever controls a region can overwrite its volume data for good. Enable versioning or Object Lock, with a lifecycle rule that expires noncurrent versions';
+  'the bucket has no versioning, so an administrator of a region can permanently overwrite its volume data. Enable versioning or Object Lock, with a lifecycle rule that expires noncurrent versions';
 
 /** It writes nothing. */
 export async function withSafety(bucket: Bucket, signal: AbortSignal): Promise<Bucket> {

@@ -26,7 +26,7 @@ import { after, done, type Reconcile } from '../../system/kube/controller/reconc
 import { SECRETS } from '../../system/kube/resource-types.ts';
 import type { Random } from '../../system/runtime/backoff.ts';
 import { regionCredentials } from '../../system/store/region-credentials.ts';
-import type { SecretReader } from '../../system/store/secrets.ts';
+import { asSecretData, type SecretReader } from '../../system/store/secrets.ts';
 import { requiredKey, type Store } from '../../system/store/store.ts';
 import type { Stores } from '../../system/store/stores.ts';
 import type { Deps } from '../deps.ts';
@@ -172,7 +172,7 @@ async function configFor(
     : {};
   if (credentialsSecret !== undefined && expiresAt === undefined && moverKeys.length === 0) return undefined;
   const credentials = s3
-    ? issued && Object.fromEntries(Object.entries(issued).map(([field, text]) => [field, btoa(String(text))]))
+    ? issued && asSecretData(issued)
     : await read(secondKey ?? credentialsSecret, 'accountKey', 'accessToken', 'serviceAccountKey');
   const named = { credentialsSecret: credentials && 'agent' };
   return {

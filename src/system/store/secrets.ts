@@ -109,6 +109,10 @@ export interface AwsCredentials {
   readonly sessionToken?: string;
 }
 
+/** The data of a Secret from which {@link readSettings} reads these credentials. */
+export const asSecretData = (credentials: AwsCredentials): Fields =>
+  Object.fromEntries(Object.entries(credentials).map(([key, text]) => [key, btoa(text)]));
+
 export interface S3Settings {
   readonly credentials: AwsCredentials | undefined;
   readonly authority: string | undefined;

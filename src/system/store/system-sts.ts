@@ -8,7 +8,7 @@ import { bucketPolicy, isAws, type Scope } from '../../domain/data/mover/bucket-
 import { orError } from '../runtime/deadline.ts';
 import { configOf, type S3Deps, s3Store, withoutCredentials } from './s3.ts';
 import { detailOf, isTransientS3Error, sdkErrorOf, statusOf } from './s3-errors.ts';
-import { readSettings, type S3Settings, USER_CREDENTIALS } from './secrets.ts';
+import { asSecretData, readSettings, type S3Settings, USER_CREDENTIALS } from './secrets.ts';
 import { exists, type Issue, type Issued, type IssueRequest, type Store, StoreError } from './store.ts';
 
 const MARKERS = 'antipode/issuers/';
@@ -109,9 +109,7 @@ async function ask(
 
 /** A server may ignore the policy, and a bucket's own policy may shut sessions out. @throws StoreError */
 async function tryOut(spec: S3StoreSpec, session: Issued, scope: Scope, deps: S3Deps, signal: AbortSignal) {
-  const data = Object.fromEntries(
-    Object.entries(session.credentials).map(([key, text]) => [key, btoa(text)]),
-  );
+  const data = asSecretData(session.credentials);
   const secrets: S3Deps['secrets'] = async (...args) => ({ ...(await deps.secrets(...args)), ...data });
   const [limited, missing] = [s3Store(spec, { ...deps, secrets }), `${scope.read[0]}missing`];
   const reads = Promise.all([limited.list(missing, signal), limited.get(missing, signal)]);
