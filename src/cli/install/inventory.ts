@@ -31,7 +31,12 @@ import { creatorOf, MOVER_INPUT_LABEL } from '../../replication/volumes/kinds.ts
 import { findTemporaries, removeTemporary } from '../../replication/volumes/mover/cleanup.ts';
 import { deleteVolume, findAttachedAliases } from '../../replication/volumes/persistent-volumes.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
-import { type KindName, listOf, MAX_PARALLEL_REQUESTS } from '../../system/kube/requests.ts';
+import {
+  type KindName,
+  listOf,
+  MAX_PARALLEL_REQUESTS,
+  removeFinalizers,
+} from '../../system/kube/requests.ts';
 import {
   ADMISSION_POLICIES,
   ADMISSION_POLICY_BINDINGS,
@@ -195,11 +200,9 @@ export async function objectiveItems(
 async function removeResources(cluster: Cluster, run: Run): Promise<void> {
   const resources = await ownResources(cluster, run);
   await inParallel(resources, MAX_PARALLEL_REQUESTS, async (object) => {
-    const { finalizers: before = [] } = object.metadata;
-    const finalizers = before.filter((name) => !name.startsWith(`${GROUP}/`));
     const type = await cluster.typeFor(object, run.signal);
-    if (type !== undefined && finalizers.length < before.length)
-      await cluster.mergePatch(type, object.metadata, { metadata: { finalizers } }, run.signal);
+    if (type !== undefined)
+      await removeFinalizers(cluster, type, object, (name) => name.startsWith(`${GROUP}/`), run.signal);
   });
   await removeAll(cluster, resources, run);
 }

@@ -22,7 +22,7 @@ import type { ScenarioName } from '../../replication/scenario.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { keyText } from '../../system/kube/controller/reconciler.ts';
 import { KubeError } from '../../system/kube/errors.ts';
-import { removeExactly } from '../../system/kube/requests.ts';
+import { removeExactly, removeFinalizers } from '../../system/kube/requests.ts';
 import { orError } from '../../system/runtime/deadline.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';
 import type { Deps } from '../deps.ts';
@@ -120,8 +120,7 @@ function needsUpdate(before: RecoveryPointStatus, now: RecoveryPointStatus): boo
 /** Deletes only the object. The data is pruned later, or stays in a previous store. @throws KubeError */
 async function drop({ object }: PointObject, objective: Cluster, signal: AbortSignal): Promise<void> {
   const type = resourceOf(recoveryPointKind);
-  const finalizers = object.metadata.finalizers?.filter((one) => one !== POINT_FINALIZER) ?? [];
-  await objective.mergePatch(type, object.metadata, { metadata: { finalizers } }, signal);
+  await removeFinalizers(objective, type, object, (one) => one === POINT_FINALIZER, signal);
   await removeExactly(objective, type, object, signal);
 }
 

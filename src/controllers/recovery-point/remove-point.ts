@@ -23,7 +23,7 @@ import { mayDelete, type Permit } from '../../domain/executions/deletion/may-del
 import type { ScenarioIdentity, ScenarioName } from '../../replication/scenario.ts';
 import type { Cluster, ResourceType } from '../../system/kube/cluster.ts';
 import { after, done, keyText, type Next } from '../../system/kube/controller/reconciler.ts';
-import { ifPermitted } from '../../system/kube/requests.ts';
+import { ifPermitted, removeFinalizers } from '../../system/kube/requests.ts';
 import { CRDS, NAMESPACES } from '../../system/kube/resource-types.ts';
 import { orError } from '../../system/runtime/deadline.ts';
 import { StoreError } from '../../system/store/store.ts';
@@ -190,11 +190,9 @@ async function release(
   { objective, events, log }: RemovalDeps,
   signal: AbortSignal,
 ): Promise<Next> {
-  const { name, namespace = '', finalizers = [] } = object.metadata;
-  const left = finalizers.filter((finalizer) => finalizer !== POINT_FINALIZER);
   events.record(object, 'Normal', reason, message);
-  log.info({ scenario: keyText(scenarioKey), point: name, reason }, message);
-  const patch = { metadata: { finalizers: left } };
-  await objective.mergePatch(resourceOf(recoveryPointKind), { namespace, name }, patch, signal);
+  log.info({ scenario: keyText(scenarioKey), point: object.metadata.name, reason }, message);
+  const type = resourceOf(recoveryPointKind);
+  await removeFinalizers(objective, type, object, (one) => one === POINT_FINALIZER, signal);
   return done;
 }

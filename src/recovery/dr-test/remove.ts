@@ -13,7 +13,7 @@ import { settingsIn } from '../../replication/volumes/mover/access.ts';
 import { removeStaging } from '../../replication/volumes/mover/cleanup.ts';
 import { deleteVolume, discardVolumeOf } from '../../replication/volumes/persistent-volumes.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
-import { listOf, patchOne, removeNamed } from '../../system/kube/requests.ts';
+import { listOf, removeFinalizers, removeNamed } from '../../system/kube/requests.ts';
 import { NAMESPACES, PERSISTENT_VOLUMES, PODS, PVCS } from '../../system/kube/resource-types.ts';
 import { outcomeOf } from '../../system/request-outcome.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';
@@ -91,10 +91,8 @@ async function hasten(deleted: KubeObject, target: Cluster, signal: AbortSignal)
   const limit = ((await target.time(signal)) ?? 0) - FINALIZER_TIME;
   for (const type of types)
     await inParallel(await listOf(target, type, { namespace }, signal), PARALLEL, async (object) => {
-      const { finalizers: all = [], deletionTimestamp = '' } = object.metadata;
-      const finalizers = all.filter((one) => KUBERNETES_FINALIZER.test(one));
-      if (finalizers.length < all.length && Date.parse(deletionTimestamp) <= limit)
-        await patchOne(target, object, { metadata: { finalizers } }, signal);
+      if (Date.parse(object.metadata.deletionTimestamp ?? '') <= limit)
+        await removeFinalizers(target, type, object, (one) => !KUBERNETES_FINALIZER.test(one), signal);
     });
 }
 

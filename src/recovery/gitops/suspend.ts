@@ -20,7 +20,7 @@ import {
 import { describeTracker, trackerOf } from '../../domain/graph/gitops/tracking.ts';
 import type { ScenarioName } from '../../replication/scenario.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
-import { listIn, removeExactly } from '../../system/kube/requests.ts';
+import { listIn, removeExactly, removeFinalizers } from '../../system/kube/requests.ts';
 import { JOBS } from '../../system/kube/resource-types.ts';
 import type { DeployerHost } from './deployer-hosts.ts';
 import type { FoundDeployer } from './find-deployers.ts';
@@ -141,13 +141,11 @@ export async function releaseHooks(
 ): Promise<void> {
   if (titles.length === 0) return;
   for (const job of await listIn(cluster, JOBS, { namespaces }, signal)) {
-    const { finalizers = [], uid } = job.metadata;
     const tracker = trackerOf(job);
     const isCancelled = tracker !== undefined && titles.includes(describeTracker(tracker));
-    if (!isCancelled || !finalizers.includes(HOOK_FINALIZER)) continue;
+    if (!isCancelled || !job.metadata.finalizers?.includes(HOOK_FINALIZER)) continue;
     // The finalizer goes last, because a retry finds the Job by it.
     if (!hasHadPods(job)) await removeExactly(cluster, JOBS, job, signal);
-    const metadata = { uid, finalizers: finalizers.filter((name) => name !== HOOK_FINALIZER) };
-    await cluster.mergePatch(JOBS, job.metadata, { metadata }, signal);
+    await removeFinalizers(cluster, JOBS, job, (one) => one === HOOK_FINALIZER, signal);
   }
 }

@@ -9,8 +9,8 @@ import { memoize } from '../../domain/base/memoize.ts';
 import { workloadsOwnedBy } from '../../domain/data/operators/operator-managed.ts';
 import { kindOf } from '../../domain/objects/kinds.ts';
 import type { ResourceType } from '../../system/kube/cluster.ts';
-import { isKubeError, KubeError } from '../../system/kube/errors.ts';
-import { MAX_PARALLEL_REQUESTS } from '../../system/kube/requests.ts';
+import { KubeError } from '../../system/kube/errors.ts';
+import { MAX_PARALLEL_REQUESTS, retryOnConflict } from '../../system/kube/requests.ts';
 import { withSecondAttempt } from '../../system/request-outcome.ts';
 import { orError } from '../../system/runtime/deadline.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';
@@ -18,9 +18,6 @@ import type { OpenPoint } from '../engine.ts';
 import { transferredManagedFields } from '../objects/field-ownership.ts';
 import type { RestoreContext } from './sessions.ts';
 import type { Target } from './target.ts';
-
-/** The maximum number of attempts when the object's controller writes it concurrently. */
-const MAX_ATTEMPTS = 5;
 
 interface Restored {
   readonly found: KubeObject;
@@ -104,17 +101,11 @@ async function handOverOne(
   { cluster }: Target,
   signal: AbortSignal,
 ): Promise<void> {
-  let live: KubeObject | undefined = found;
-  for (let attempt = 1; live !== undefined; attempt += 1) {
+  const write = async (live: KubeObject): Promise<void> => {
     const managedFields = transferredManagedFields(live, captured);
-    if (managedFields === undefined) return;
     const { resourceVersion } = live.metadata;
-    try {
+    if (managedFields !== undefined)
       await cluster.mergePatch(type, live.metadata, { metadata: { resourceVersion, managedFields } }, signal);
-      return;
-    } catch (error) {
-      if (!isKubeError(error, 'Conflict') || attempt === MAX_ATTEMPTS) throw error;
-    }
-    live = await cluster.get(type, live.metadata, signal);
-  }
+  };
+  await retryOnConflict(cluster, type, found, write, signal);
 }

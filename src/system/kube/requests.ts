@@ -5,7 +5,7 @@ import { groupOf, type KubeObject } from '../../api/object.ts';
 import { inParallel } from '../runtime/parallel.ts';
 import type { Cluster, ListOptions, ResourceType } from './cluster.ts';
 import type { Key } from './controller/reconciler.ts';
-import { KubeError, type KubeErrorCode } from './errors.ts';
+import { isKubeError, KubeError, type KubeErrorCode } from './errors.ts';
 import { SECRETS } from './resource-types.ts';
 
 export interface KindName {
@@ -109,6 +109,47 @@ export async function patchOne(
   return type === undefined
     ? object
     : cluster.mergePatch(type, object.metadata, { ...patch, metadata }, signal);
+}
+
+const MAX_ATTEMPTS = 5;
+
+/**
+ * Repeats a conditional write with the object's current version, unless the object is gone or was replaced.
+ * @throws KubeError, code Conflict if the object keeps changing
+ */
+export async function retryOnConflict(
+  cluster: Cluster,
+  type: ResourceType,
+  object: KubeObject,
+  write: (current: KubeObject) => Promise<unknown>,
+  signal: AbortSignal,
+): Promise<void> {
+  let current: KubeObject | undefined = object;
+  for (let attempt = 1; current !== undefined && current.metadata.uid === object.metadata.uid; attempt += 1) {
+    try {
+      return void (await write(current));
+    } catch (error) {
+      if (!isKubeError(error, 'Conflict') || attempt === MAX_ATTEMPTS) throw error;
+    }
+    current = await cluster.get(type, object.metadata, signal);
+  }
+}
+
+/** A patch replaces the whole list, so it must not rest on an outdated one. @throws KubeError */
+export function removeFinalizers(
+  cluster: Cluster,
+  type: ResourceType,
+  object: KubeObject,
+  isRemoved: (finalizer: string) => boolean,
+  signal: AbortSignal,
+): Promise<void> {
+  const write = async ({ metadata }: KubeObject): Promise<void> => {
+    const { finalizers: all = [], resourceVersion } = metadata;
+    const finalizers = all.filter((one) => !isRemoved(one));
+    if (finalizers.length < all.length)
+      await cluster.mergePatch(type, metadata, { metadata: { resourceVersion, finalizers } }, signal);
+  };
+  return retryOnConflict(cluster, type, object, write, signal);
 }
 
 /** Returns `fallback` if the request fails with `code`. @throws KubeError with any other code */

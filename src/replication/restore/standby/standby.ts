@@ -7,7 +7,7 @@ import { isOurs } from '../../../api/ownership.ts';
 import { kindOf } from '../../../domain/objects/kinds.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
-import { unlessCode } from '../../../system/kube/requests.ts';
+import { retryOnConflict, unlessCode } from '../../../system/kube/requests.ts';
 import type { Log } from '../../../system/runtime/log.ts';
 import { inParallel } from '../../../system/runtime/parallel.ts';
 import type { ApplyOutcome } from '../../apply-outcome.ts';
@@ -40,7 +40,6 @@ interface StandbyInputs extends Pick<StandbyRequest, 'scenario' | 'kinds' | 'isP
 
 /** The maximum number of concurrent requests that only prepare for a failover. */
 const PARALLEL = 4;
-const MAX_ATTEMPTS = 3;
 
 /**
  * Writes standby objects. Rejected objects are reported and do not block the others.
@@ -93,13 +92,10 @@ async function takeApplyOwnership(
   if (outcome.kind !== 'applied' || !isOurs(outcome.object, scenario)) return;
   const served = await target.serves(keyOf(outcome), outcome.object, signal);
   if (served.kind !== 'served') return;
-  let current: KubeObject | undefined = outcome.object;
+  const own = (current: KubeObject) => ownByApply(target, served.type, current, signal);
+  const owning = retryOnConflict(target.cluster, served.type, outcome.object, own, signal);
   // Its controller writes the status soon after creation. If conflicts persist, the failover does this step.
-  for (let attempt = 1; attempt <= MAX_ATTEMPTS && current !== undefined; attempt += 1) {
-    const owning = ownByApply(target, served.type, current, signal);
-    if ((await unlessCode(owning, 'Conflict', 'conflict')) !== 'conflict') return;
-    current = await target.cluster.get(served.type, outcome.object.metadata, signal);
-  }
+  await unlessCode(owning, 'Conflict', undefined);
 }
 
 const keyOf = (outcome: ApplyOutcome): string =>
