@@ -54,6 +54,16 @@ function slowStore(clock: Clock, takes: Millis) {
   return { engine, asked: calls };
 }
 
+test('a failover that cannot fence its source starts only once a finalizer keeps its scenario', async () => {
+  operator = driven({ acceptedSpec: withoutDns });
+
+  const { steps } = await operator.during(seconds(10));
+
+  const start = operator.writes.findIndex(({ phase }) => phase === 'Running');
+  expect(steps?.map(({ kind }) => kind)).not.toContain('Close');
+  expect(operator.finalizers[start]).toEqual(['antipode.dev/gates']);
+});
+
 describe('a recovery point that takes longer to read than a pass may last', () => {
   const restarted = worldOf([
     { id: 'prepare', kind: 'Prepare', phase: 'Running' },

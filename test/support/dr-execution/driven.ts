@@ -1,4 +1,5 @@
 /** Runs a DRExecution through the real reconciler and work queue, against an in-memory objective cluster. */
+import { fieldsAt } from '../../../src/api/fields.ts';
 import type { KubeObject } from '../../../src/api/object.ts';
 import { API_VERSION } from '../../../src/api/v1alpha1/common.ts';
 import { type DRExecutionStatus, drExecutionStatus } from '../../../src/api/v1alpha1/dr-execution.ts';
@@ -50,6 +51,8 @@ export interface Driven {
   readonly verdicts: Map<string, string>;
   /** Every status that was written. */
   readonly writes: readonly DRExecutionStatus[];
+  /** The scenario's finalizers at the time of each of those writes. */
+  readonly finalizers: readonly (readonly string[] | undefined)[];
   /** Advances the clock. @returns the resulting status */
   during(time: Millis): Promise<DRExecutionStatus>;
   /** Queues the execution, as a watch event would. */
@@ -68,10 +71,17 @@ export function driven(options: Options = {}): Driven {
   const writes: DRExecutionStatus[] = [];
   const status = (): DRExecutionStatus => writes.at(-1) ?? options.status ?? {};
   const { scenario, region, execution } = objectsOf(options, verdicts, toRfc3339(clock.now()));
+  const finalizers: Driven['finalizers'][number][] = [];
+  let stored: KubeObject = scenario;
   const objective = partialCluster('objective', {
+    mergePatch: async ({ kind }, _, patch) => {
+      if (kind !== scenario.kind) throw new Error(`unexpected patch of a ${kind}`);
+      stored = { ...stored, metadata: { ...stored.metadata, ...fieldsAt(patch, 'metadata') } };
+      return stored;
+    },
     get: async ({ kind }, { name }) => {
       if (kind === 'RegionHealth') return region(name);
-      return kind === 'DRExecution' ? execution(name, status()) : scenario;
+      return kind === 'DRExecution' ? execution(name, status()) : stored;
     },
     list: async ({ kind }) => {
       if (kind === 'Service') return { items: options.services ?? [], resourceVersion: '1' };
@@ -81,6 +91,7 @@ export function driven(options: Options = {}): Driven {
     apply: async (object) => {
       if (options.conflicts?.()) throw new KubeError('Conflict', 'it was modified', { cluster: 'objective' });
       writes.push(drExecutionStatus.parse(JSON.parse(JSON.stringify(object['status']))));
+      finalizers.push(stored.metadata.finalizers);
       return object;
     },
   });
@@ -88,7 +99,7 @@ export function driven(options: Options = {}): Driven {
     depsOf({ objective, clock, ...options.deps?.(clock) }),
     clock,
   );
-  return { verdicts, writes, during: async (time) => during(time).then(status), ...controls };
+  return { verdicts, writes, finalizers, during: async (time) => during(time).then(status), ...controls };
 }
 
 function objectsOf(

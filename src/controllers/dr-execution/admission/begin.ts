@@ -7,6 +7,7 @@
  * pass starts over. An automatic execution also stays Pending while it is blocked by a transient condition.
  */
 
+import { drExecutionKind } from '../../../api/v1alpha1/dr-execution.ts';
 import { withConditions } from '../../../domain/base/conditions.ts';
 import { firstFew } from '../../../domain/base/first-few.ts';
 import {
@@ -39,13 +40,13 @@ import { StoreError } from '../../../system/store/store.ts';
 import { storeSpecKey } from '../../../system/store/stores.ts';
 import { RELEASE_SERIES } from '../../../system/version.ts';
 import { readInBackground } from '../../background-read.ts';
-import { hasFinalizer } from '../../resources.ts';
+import { hasFinalizer, setFinalizer } from '../../resources.ts';
 import { type AdmissionState, type Cache, endAdmission } from '../cache.ts';
 import { refusedStatus, startedStatus, type Waiting } from '../decide.ts';
 import type { ExecutionDeps } from '../deps.ts';
 import { type Execution, gather, scenarioIdentity } from '../gather.ts';
 import type { Planned } from '../kinds/kind.ts';
-import { addMoveFinalizers } from '../move/finalizers.ts';
+import { addScenarioFinalizer } from '../move/finalizers.ts';
 import { readPoint, reasonOf, waitingFor, waitingToRead } from '../open-point.ts';
 import { condition, requestOf } from '../running/running-status.ts';
 import { publish } from '../status.ts';
@@ -97,9 +98,12 @@ export async function beginExecution(
   }
   const queued = deps.turns.requestStart(key, world.facts);
   if (queued !== undefined) return wait(queued);
-  if (fencesSource(decision.steps) && !hasFinalizer(execution.object)) {
-    await addMoveFinalizers(execution, deps.objective, signal);
-    return REQUEUE_NOW;
+  if (plan.move !== undefined && !hasFinalizer(execution.object)) {
+    await addScenarioFinalizer(execution, objective, signal);
+    if (fencesSource(decision.steps)) {
+      await setFinalizer(deps.objective, drExecutionKind, execution.object, true, signal);
+      return REQUEUE_NOW;
+    }
   }
   const missed = deps.mayMissMoves ? await waitForMissedMove(plan, pass, signal) : undefined;
   if (missed !== undefined) return wait(missed);

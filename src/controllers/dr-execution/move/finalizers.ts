@@ -1,6 +1,6 @@
 /**
- * Finalizers keep a move that fences its source, and its scenario, until the move has ended.
- * Deleting either object cancels the move.
+ * Finalizers keep the scenario of a move, and a move that fences its source, until the move has ended.
+ * Deleting either object ends the move.
  */
 
 import { drExecutionKind } from '../../../api/v1alpha1/dr-execution.ts';
@@ -10,15 +10,14 @@ import type { Cluster } from '../../../system/kube/cluster.ts';
 import { setFinalizer } from '../../resources.ts';
 import { type Execution, scenarioOf } from '../gather.ts';
 
-/** @throws KubeError */
-export async function addMoveFinalizers(
+/** Precedes the first step. Otherwise a deleted scenario could vanish without leaving a fence. @throws KubeError */
+export async function addScenarioFinalizer(
   execution: Execution,
   objective: Cluster,
   signal: AbortSignal,
 ): Promise<void> {
   const scenario = await scenarioOf(execution, objective, signal);
   if (scenario !== undefined) await setFinalizer(objective, drScenarioKind, scenario.object, true, signal);
-  await setFinalizer(objective, drExecutionKind, execution.object, true, signal);
 }
 
 /**
