@@ -13,8 +13,7 @@ import { hasTerminated } from '../../../domain/objects/status.ts';
 import { SOURCE_STEP_LIMIT, stepTimeoutOf } from '../../../domain/records/journal/pacing.ts';
 import { hasTrait } from '../../../domain/records/journal/plan-kind.ts';
 import type { Observation } from '../../../domain/records/journal/reducer.ts';
-import { STOPPED } from '../../../domain/records/journal/rollback-writes.ts';
-import { targetActivity } from '../../../domain/records/journal/target-activity.ts';
+import { mayHaveStartedPods, WITHDRAWAL } from '../../../domain/records/journal/rollback-writes.ts';
 import { type FenceTarget, fenceRegion, unfenceRegion, writeFence } from '../../../recovery/fencing/fence.ts';
 import { lacksPods, nudgeControllers, wakePods } from '../../../recovery/fencing/stop-pods.ts';
 import { needsFinishing, releaseMembers } from '../../../recovery/startup/after-start.ts';
@@ -112,7 +111,7 @@ export const open = fenceStep({
   },
 });
 
-/** The Pods are the only evidence of whether the target has run, so the journal gets it before they are deleted. */
+/** An operator may have started Pods that no step accounts for, so the journal records them before they are deleted. */
 export const withdraw = fenceStep({
   side: 'to',
   stage: 'back',
@@ -126,11 +125,13 @@ export const withdraw = fenceStep({
     const pods = (await listIn(cluster, PODS, side, signal))
       .filter(belongsTo(side))
       .filter((pod) => !isPlaceholder(pod) && !(hasTerminated(pod) && isUntouched(pod, start)));
-    const activity = targetActivity(context.world.steps, pods, context.cache.point.opened?.manifest);
-    if (activity !== context.step.token && pods.length > 0)
-      return { kind: 'applied', message: `stopping the Pods in ${side.region}`, token: activity };
+    const hadPods = context.step.token !== undefined;
+    if (!hadPods && pods.length > 0)
+      return { kind: 'applied', message: `stopping the Pods in ${side.region}`, token: WITHDRAWAL.stopping };
+    const hasRun = hadPods || mayHaveStartedPods(context.world.steps, context.cache.point.opened?.manifest);
+    const token = hasRun ? WITHDRAWAL.stopped : WITHDRAWAL.neverRan;
     const fenced = await applyFence(fence, context, signal);
-    return fenced.kind === 'done' ? { ...fenced, token: STOPPED[activity] } : fenced;
+    return fenced.kind === 'done' ? { ...fenced, token } : fenced;
   },
 });
 

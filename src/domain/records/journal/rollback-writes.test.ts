@@ -1,12 +1,10 @@
 import { expect, test } from 'vitest';
 import { worldOf } from '../../../../test/support/dr-execution/world.ts';
-import { anObject } from '../../../../test/support/objects.ts';
 import { NOW } from '../../../../test/support/overview/fixtures.ts';
 import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import { rollbackReport } from '../../executions/report/report.ts';
-import { rolledBackWrites } from './rollback-writes.ts';
+import { mayHaveStartedPods, rolledBackWrites } from './rollback-writes.ts';
 import { pendingStep, type StepKind } from './step-kinds.ts';
-import { targetActivity } from './target-activity.ts';
 
 const [since, until] = ['2026-03-01T12:00:00Z', '2026-03-01T12:00:16Z'];
 const step = (kind: StepKind, phase: StepStatus['phase'], subject = '', token?: string): StepStatus => ({
@@ -20,40 +18,27 @@ const web = (phase: StepStatus['phase']) => step('Restore', phase, 'Deployment.a
 const withdraw = (token?: string) => step('Withdraw', 'Succeeded', '', token);
 const aborted = [step('Close', 'Succeeded'), step('Open', 'Succeeded'), web('Failed')];
 
-const unscheduled = anObject('Pod', 'shop/web-0');
-const podWith = (state: object, restartCount = 0) => ({
-  ...unscheduled,
-  spec: { nodeName: 'node' },
-  status: { containerStatuses: [{ state, restartCount }] },
-});
-const withoutImage = { waiting: { reason: 'ImagePullBackOff' } };
-
 test.for([
-  ['no workload was restored', [step('Restore', 'Failed', 'ConfigMap/shop/settings')], [], 'Idle'],
-  ['its Pod has no node', [web('Failed')], [unscheduled], 'Idle'],
-  ['its Pod has no image', [web('Failed')], [podWith(withoutImage)], 'Idle'],
-  ['such a Pod was seen, and is deleted', [web('Failed'), withdraw('Idle')], [], 'Idle'],
-  ['a Pod runs, although it is not ready', [web('Failed')], [podWith({ running: {} })], 'Ran'],
-  ['a Pod is about to start', [], [podWith({ waiting: { reason: 'ContainerCreating' } })], 'Ran'],
-  ['a container has run before', [], [podWith(withoutImage, 1)], 'Ran'],
-  ['a Pod started after the first look', [withdraw('Idle')], [podWith({ running: {} })], 'Ran'],
-  ['a running Pod was seen, and is deleted', [withdraw('Ran')], [], 'Ran'],
-  ['a ready Pod was replaced', [web('Succeeded')], [unscheduled], 'Ran'],
-  ["a workload's Pods are missing", [web('Skipped')], [], 'Ran'],
-  ['a replica was promoted', [step('Promote', 'Failed', 'orders')], [], 'Ran'],
-] as const)('the activity of a target in which %s', ([, steps, pods, activity]) => {
-  expect(targetActivity(steps, pods)).toBe(activity);
+  ['no workload was restored', [step('Restore', 'Failed', 'ConfigMap/shop/settings')], false],
+  ['its workload still waited for its turn', [pendingStep('Restore', 'Deployment.apps/shop/web')], false],
+  ['a workload never became ready, whatever its present Pods show', [web('Failed')], true],
+  ['a workload was starting', [web('Skipped')], true],
+  ['a replica was promoted', [step('Promote', 'Failed', 'orders')], true],
+] as const)('whether a Pod may have run in a target in which %s', ([, steps, mayHaveRun]) => {
+  expect(mayHaveStartedPods(steps)).toBe(mayHaveRun);
 });
 
-test('a custom resource has run if its step has succeeded, unless the point shows that it has no Pods', () => {
+test('a restored custom resource may have run, unless the point shows that it has no Pods', () => {
   const key = 'Store.example.com/shop/db';
   const entry = { key, apiVersion: '', digest: '', resourceVersion: '', bytes: 0 };
   const pods = [{ namespace: 'shop', labels: {}, spec: {}, count: 1, ready: 1 }];
   const points = [{ objects: [{ ...entry, pods }], units: [] }, undefined, { objects: [entry], units: [] }];
 
-  expect(
-    points.map((point) => targetActivity([step('Restore', 'Succeeded', key)], [unscheduled], point)),
-  ).toEqual(['Ran', 'Ran', 'Idle']);
+  expect(points.map((point) => mayHaveStartedPods([step('Restore', 'Failed', key)], point))).toEqual([
+    true,
+    true,
+    false,
+  ]);
 });
 
 test.for([
@@ -61,7 +46,7 @@ test.for([
   ['started no Pod', [...aborted, withdraw('NeverRan')], undefined],
   ['ran and was stopped', [...aborted, withdraw('Stopped')], { since, until }],
   ['could not be observed', [...aborted, withdraw()], { since }],
-  ['was lost before its pending Pods were deleted', [...aborted, withdraw('Idle')], { since }],
+  ['was lost before its Pods were deleted', [...aborted, withdraw('Ran')], { since }],
   ['has taken over', [...aborted, step('DNS', 'Succeeded', 'shop.example')], undefined],
 ] as const)('the writes left in a target that %s', ([, steps, writes]) => {
   expect(rolledBackWrites(steps)).toEqual(writes);
