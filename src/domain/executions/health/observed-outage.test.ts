@@ -45,3 +45,9 @@ test.each([
 
   expect(servedUntil(region, instant(100))).toBe(end);
 });
+
+test('a Failed region whose fence agent answers counts against maxDataLoss until now', () => {
+  const region = { verdict: 'Failed', failingSince: instant(10), isCutOff: true };
+
+  expect(servedUntil(region, instant(100))).toBe(100);
+});

@@ -73,11 +73,11 @@ export function writesEndOf(region: RegionTimes, now: Instant, declaredAt = now)
 
 /**
  * Until when a loss counts against `failover.maxDataLoss`. Unlike {@link writesEndOf}, it leaves out the time in which
- * the region was not seen to serve. Otherwise an operator's downtime would prevent a failover.
+ * the region was not seen to serve or to run its fence agent. Otherwise an operator's downtime would prevent a failover.
  */
 export function servedUntil(region: RegionTimes, now: Instant): Instant {
-  const { verdict, since, failingSince = since, lastServed } = region;
-  return verdict === 'Failed' ? instant(Math.max(failingSince ?? now, lastServed ?? 0)) : now;
+  const { verdict, since, failingSince = since, lastServed, isCutOff = false } = region;
+  return verdict === 'Failed' && !isCutOff ? instant(Math.max(failingSince ?? now, lastServed ?? 0)) : now;
 }
 
 /** The earliest time at which users may have lost the region. Undefined if it is not lost, or no time is recorded. */
