@@ -51,6 +51,7 @@ export type OrderResult = z.infer<typeof orderResult>;
 
 /** It is written only when it changes, because a versioned bucket keeps every version. */
 export const agentReport = z.object({
+  /** The Secret's term, and a count of the pings. */
   term: z.string(),
   /** Valid only in this term, and while this process reads its orders without a break. */
   challenge: z.string(),

@@ -21,7 +21,7 @@ import {
 } from '../../domain/executions/fencing/orders.ts';
 import { AGENT_SECRET } from '../../domain/objects/own-names.ts';
 import { SOURCE_STEP_LIMIT } from '../../domain/records/journal/pacing.ts';
-import { mailboxOf, newToken } from '../../recovery/fencing/agent-mailbox.ts';
+import { type Mailbox, mailboxOf, newToken } from '../../recovery/fencing/agent-mailbox.ts';
 import { type FenceTarget, fenceRegion, readFence } from '../../recovery/fencing/fence.ts';
 import { describeIsolated, isolatedPods } from '../../recovery/fencing/isolate-pods.ts';
 import { livePods } from '../../recovery/fencing/stop-pods.ts';
@@ -31,7 +31,8 @@ import { KubeError } from '../../system/kube/errors.ts';
 import { NODES, SECRETS } from '../../system/kube/resource-types.ts';
 import { outcomeOf } from '../../system/request-outcome.ts';
 import type { Random } from '../../system/runtime/backoff.ts';
-import { inParallel } from '../../system/runtime/parallel.ts';
+import { waitAtMost } from '../../system/runtime/deadline.ts';
+import { createSlots, type Slots } from '../../system/runtime/slots.ts';
 import type { Store } from '../../system/store/store.ts';
 import type { OpenStore } from '../../system/store/stores.ts';
 import type { Deps } from '../deps.ts';
@@ -45,15 +46,31 @@ export interface AgentDeps extends Deps<'clock' | 'log' | 'platforms'> {
 }
 
 interface Memory {
+  /** Ends the work that outlasts a round. */
+  readonly signal: AbortSignal;
   nonce: string;
+  /** The last ping for which it has replaced its tokens. */
+  ping?: string | undefined;
   readAt?: Tick;
   opened?: { readonly text: string; readonly store: Store; readonly cluster: Cluster };
   published?: AgentReport;
-  /** By scenario. */
-  results: Map<string, { readonly result: OrderResult; readonly at: Tick }>;
+  isBusy?: boolean;
+  /** By scenario. Each is followed on its own, so that a slow or unreadable one delays no other. */
+  readonly orders: Map<string, Tracked>;
+  readonly slots: Slots;
 }
 
-const STOPPING_INTERVAL = seconds(1);
+interface Tracked {
+  readAt: Tick;
+  /** It may still need the current tokens. */
+  isOwed: boolean;
+  /** The operator has recorded the confirmation, so no failover waits for this order. */
+  isSettled?: boolean;
+  running?: Promise<void> | undefined;
+  known?: { readonly result: OrderResult; readonly at: Tick } | undefined;
+}
+
+const BUSY_INTERVAL = seconds(1);
 const RECHECK_INTERVAL = seconds(30);
 const ROUND_TIMEOUT = seconds(60);
 /** After a longer break, an order may be of a failover that has failed since. */
@@ -63,18 +80,15 @@ const ORDERS_AT_ONCE = 8;
 /** Runs until `signal` aborts. @throws its reason */
 export async function runFenceAgent(deps: AgentDeps, signal: AbortSignal): Promise<never> {
   const { clock, log } = deps;
-  const memory: Memory = { nonce: newToken(deps.random), results: new Map() };
+  const memory: Memory = { signal, nonce: newToken(deps.random), orders: new Map(), slots: createSlots() };
   let last: string | undefined;
   for (;;) {
+    memory.isBusy = false;
     const answer = await answerWithin(clock, ROUND_TIMEOUT, signal, (bounded) => poll(memory, deps, bounded));
     const news = answer.kind === 'failed' ? `cannot watch for fence orders: ${answer.problem}` : answer.value;
     if (news !== last) log[answer.kind === 'failed' ? 'warn' : 'info']({}, news);
     last = news;
-    const isStopping = memory.results.values().some(({ result }) => result.state === 'Stopping');
-    await clock.sleep(
-      isStopping && answer.kind !== 'failed' ? STOPPING_INTERVAL : AGENT_POLL_INTERVAL,
-      signal,
-    );
+    await clock.sleep(memory.isBusy ? BUSY_INTERVAL : AGENT_POLL_INTERVAL, signal);
   }
 }
 
@@ -83,7 +97,9 @@ const decoded = (secret: unknown, key: string): string =>
 
 /** @returns what the agent is doing. @throws KubeError, StoreError */
 async function poll(memory: Memory, deps: AgentDeps, signal: AbortSignal): Promise<string> {
-  const { clock } = deps;
+  const [{ clock }, { orders }] = [deps, memory];
+  // Their writes to the Secret may come after this read.
+  const busy = new Set(orders.keys().filter((label) => orders.get(label)?.running));
   const secret = await deps.cluster.get(SECRETS, AGENT_SECRET, signal);
   const config = agentConfig.safeParse(parseJson(decoded(secret, 'config'))).data;
   // A backup of the Secret may have been restored in another cluster.
@@ -97,65 +113,61 @@ async function poll(memory: Memory, deps: AgentDeps, signal: AbortSignal): Promi
   const { store, cluster } = memory.opened;
   const mailbox = mailboxOf(store, config.cluster, config.key);
   const { labels, nonce } = await mailbox.list(signal);
-  const found = await inParallel(labels, ORDERS_AT_ONCE, async (label) => {
-    const order = await mailbox.readOrder(label, signal);
-    return order ? [{ order, fence: await readFence({ cluster, scenario: order.scenario }, signal) }] : [];
-  });
-  if (between(memory.readAt ?? clock.tick(), clock.tick()) > MAX_BREAK) memory.nonce = newToken(deps.random);
-  memory.readAt = clock.tick();
+  const now = clock.tick();
+  if (between(memory.readAt ?? now, now) > MAX_BREAK) {
+    memory.nonce = newToken(deps.random);
+    for (const one of orders.values()) one.isOwed = true;
+  }
+  memory.readAt = now;
 
-  const challenge = `${config.term}.${memory.nonce}`;
-  const round = {
-    ...deps,
-    cluster,
-    memory,
-    secret,
-    earlier: memory.results,
-    tokens: [config.term, challenge],
-  };
-  memory.results = new Map();
-  const accepted = await inParallel(found.flat(), ORDERS_AT_ONCE, (one) => accept(one, round, signal));
-  const publish = async (): Promise<void> => {
-    const results = [...memory.results.values()].map(({ result }) => result);
-    const report = { term: config.term, challenge, echo: nonce, results };
-    if (!isDeepStrictEqual(report, memory.published)) await mailbox.publish(report, signal);
-    memory.published = report;
-  };
-  // A failover waits only for an agent that has answered. A bucket that rejects the answer must not delay the fence.
-  await Promise.all([
-    outcomeOf(publish(), signal),
-    inParallel(accepted.flat(), ORDERS_AT_ONCE, (one) => obey(one, round, signal)),
-  ]);
-  await publish();
+  // It publishes the next generation before it stores that, so both count.
+  const generation = Number(decoded(secret, 'generation')) || 0;
+  const terms = [`${config.term}.${generation}`, `${config.term}.${generation + 1}`] as const;
+  const round = { ...deps, cluster, mailbox, memory, secret, terms };
+  for (const label of orders.keys()) if (!labels.includes(label) && !busy.has(label)) orders.delete(label);
+  for (const label of new Set(labels).difference(busy)) {
+    const tracked = orders.getOrInsert(label, { readAt: now, isOwed: true });
+    if (tracked.isSettled && tracked.known?.result.state === 'Fenced' && !isDue(tracked, now)) continue;
+    const work = (bounded: AbortSignal) => follow(label, tracked, round, bounded);
+    tracked.running = answerWithin(clock, ROUND_TIMEOUT, memory.signal, work).then((answer) => {
+      if (answer.kind === 'failed')
+        deps.log.warn({ scenario: label }, `cannot follow its order: ${answer.problem}`);
+      tracked.running = undefined;
+    });
+  }
+  const running = [...orders.values()].flatMap((one) => one.running ?? []);
+  await waitAtMost(clock, BUSY_INTERVAL, Promise.all(running), signal);
+  // Whoever pings signs the standing orders again, so new tokens void only those that were withdrawn.
+  const isRenewed = nonce !== memory.ping && !orders.values().some(({ isOwed }) => isOwed);
+  const term = terms[isRenewed ? 1 : 0];
+  const results = [...orders.values()].flatMap(({ known }) => known?.result ?? []);
+  const isBusy = orders.values().some((one) => one.running || one.known?.result.state === 'Stopping');
+  const report = { term, challenge: `${term}.${memory.nonce}`, echo: nonce, results };
+  if (!isDeepStrictEqual(report, memory.published)) await mailbox.publish(report, signal);
+  [memory.published, memory.isBusy] = [report, isBusy];
+  if (isRenewed) {
+    const data = { generation: btoa(`${generation + 1}`) };
+    await cluster.mergePatch(SECRETS, AGENT_SECRET, { data }, signal);
+    memory.ping = nonce;
+  }
   return `watching ${store.location} for fence orders`;
 }
 
 interface Round extends AgentDeps {
+  readonly mailbox: Mailbox;
   readonly memory: Memory;
-  /** The results of the last round. */
-  readonly earlier: Memory['results'];
   /** Its other keys are the moves that the agent has obeyed, by scenario. */
   readonly secret: unknown;
-  readonly tokens: readonly string[];
+  readonly terms: readonly string[];
 }
 
-interface Ordered {
-  readonly order: FenceOrder;
-  readonly fence: Placement | undefined;
-}
+type Ordered = Readonly<{ order: FenceOrder; fence: Placement | undefined }>;
 type Finding = Pick<OrderResult, 'state' | 'message' | 'spared'>;
 
-function earlierResult({ scenario, move }: FenceOrder, { earlier }: Round) {
-  const known = earlier.get(scenarioLabel(scenario));
-  return known && isAnswerTo(known.result, move) ? known : undefined;
-}
-
-function note(order: FenceOrder, found: Finding, round: Round): void {
-  const about = { scenario: scenarioLabel(order.scenario), move: moveIdOf(order.move) };
-  if (earlierResult(order, round)?.result.state !== found.state) round.log.info(about, found.message);
-  const result = { ...about, members: memberCount(order.move), ...found };
-  round.memory.results.set(result.scenario, { result, at: round.clock.tick() });
-}
+const isDue = ({ known }: Tracked, now: Tick): boolean =>
+  known === undefined ||
+  ['Stopping', 'Removed'].includes(known.result.state) ||
+  between(known.at, now) >= RECHECK_INTERVAL;
 
 /** Once this is stored, the order never writes a fence again, so an administrator can remove it. @throws KubeError */
 async function markObeyed(order: FenceOrder, { cluster, secret }: Round, signal: AbortSignal): Promise<void> {
@@ -164,30 +176,41 @@ async function markObeyed(order: FenceOrder, { cluster, secret }: Round, signal:
     await cluster.mergePatch(SECRETS, AGENT_SECRET, { data: { [key]: btoa(id) } }, signal);
 }
 
-/** @returns the order if it is due, with the fence that its move has already written. @throws KubeError */
-async function accept({ order, fence }: Ordered, round: Round, signal: AbortSignal): Promise<Ordered[]> {
-  const { cluster, memory, clock, tokens } = round;
-  const [label, known] = [scenarioLabel(order.scenario), earlierResult(order, round)];
+/** @throws KubeError, StoreError */
+async function follow(label: string, tracked: Tracked, round: Round, signal: AbortSignal): Promise<void> {
+  const { cluster, memory, clock, terms } = round;
+  // Orders that are not yet obeyed do not queue behind the others.
+  const inSlot = <T>(task: string, work: () => Promise<T>) =>
+    memory.slots.run({ key: `${task} ${tracked.isOwed}`, limit: ORDERS_AT_ONCE }, signal, work);
+  const { order, fence } = await inSlot('read', async () => {
+    const read = await round.mailbox.readOrder(label, signal);
+    return { order: read, fence: read && (await readFence({ cluster, scenario: read.scenario }, signal)) };
+  });
+  const isLate = between(tracked.readAt, clock.tick()) > MAX_BREAK;
+  if (isLate && order?.token?.endsWith(memory.nonce)) memory.nonce = newToken(round.random);
+  const tokens = terms.flatMap((term) => [term, `${term}.${memory.nonce}`]);
   const obeyed = decoded(round.secret, label);
-  const verdict = judgeOrder(order, { region: cluster.name, tokens, fence, obeyed });
-  if (verdict === 'keep' || verdict === 'outdated') await markObeyed(order, round, signal);
-  if (verdict === 'removed') note(order, { state: 'Removed', message: 'its fence was removed' }, round);
-  if (verdict !== 'fence' && verdict !== 'keep') return [];
-  if (verdict === 'fence') {
-    note(order, { state: 'Stopping', message: `fencing ${cluster.name}` }, round);
-    return [{ order, fence: undefined }];
-  }
-  if (known === undefined || known.result.state === 'Removed') return [{ order, fence }];
-  memory.results.set(label, known);
-  const isDue = known.result.state === 'Stopping' || between(known.at, clock.tick()) >= RECHECK_INTERVAL;
-  return isDue ? [{ order, fence }] : [];
-}
-
-async function obey(accepted: Ordered, round: Round, signal: AbortSignal): Promise<void> {
-  const outcome = await outcomeOf(enforce(accepted, round, signal), signal);
-  const found =
-    outcome.kind === 'done' ? outcome.value : { state: 'Stopping' as const, message: outcome.error.message };
-  note(accepted.order, found, round);
+  const verdict = order ? judgeOrder(order, { region: cluster.name, tokens, fence, obeyed }) : 'ignore';
+  tracked.readAt = clock.tick();
+  tracked.isOwed = verdict === 'fence';
+  tracked.isSettled = order?.move.closedAt !== undefined;
+  const isAnswered = order && tracked.known && isAnswerTo(tracked.known.result, order.move);
+  if (!isAnswered || verdict === 'ignore' || verdict === 'outdated') tracked.known = undefined;
+  if (order === undefined || verdict === 'ignore') return;
+  const note = (found: Finding): void => {
+    const about = { scenario: label, move: moveIdOf(order.move) };
+    if (tracked.known?.result.state !== found.state) round.log.info(about, found.message);
+    tracked.known = { result: { ...about, members: memberCount(order.move), ...found }, at: clock.tick() };
+  };
+  if (verdict === 'removed') return note({ state: 'Removed', message: 'its fence was removed' });
+  // A failover waits only for an agent that has answered.
+  if (verdict === 'fence') note({ state: 'Stopping', message: `fencing ${cluster.name}` });
+  else await markObeyed(order, round, signal);
+  if (verdict === 'outdated' || !isDue(tracked, clock.tick())) return;
+  const obey = () => enforce({ order, fence: verdict === 'keep' ? fence : undefined }, round, signal);
+  const outcome = await outcomeOf(inSlot('fence', obey), signal);
+  note(outcome.kind === 'done' ? outcome.value : { state: 'Stopping', message: outcome.error.message });
+  if (outcome.kind === 'done') tracked.isOwed = false;
 }
 
 /** @throws KubeError, DeadlineExceededError */
@@ -208,8 +231,8 @@ async function enforce({ order, fence }: Ordered, round: Round, signal: AbortSig
   const { kind, message } = await fenceRegion(place, placement, side, signal, options);
   await markObeyed(order, round, signal);
   // Each node that is lost before the confirmation counts, whatever the clocks say. A later one ran no Pod.
-  const isConfirmed = kind === 'done' && earlierResult(order, round)?.result.state === 'Fenced';
-  const nodes = isConfirmed ? [] : (await cluster.list(NODES, {}, signal)).items;
+  const wasFenced = round.memory.orders.get(scenarioLabel(scenario))?.known?.result.state === 'Fenced';
+  const nodes = kind === 'done' && wasFenced ? [] : (await cluster.list(NODES, {}, signal)).items;
   const lost = nodesLostBefore(nodes, instant(Infinity));
   const pods = kind === 'done' || lost.length === 0 ? [] : await livePods(cluster, side, signal);
   if (kind !== 'done' && !areOnLostNodes(pods, lost)) return { state: 'Stopping', message };

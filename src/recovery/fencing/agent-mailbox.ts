@@ -75,7 +75,7 @@ export function mailboxOf(bucket: Store, cluster: string, key: RecoveryKey) {
       writeRecord(store, REPORT, reportKey(cluster), report, signal),
   };
 }
-type Mailbox = ReturnType<typeof mailboxOf>;
+export type Mailbox = ReturnType<typeof mailboxOf>;
 
 export interface Agent {
   readonly report: AgentReport;

@@ -1,0 +1,123 @@
+import { expect, onTestFinished, test } from 'vitest';
+import { scenarioSpec } from '../../../test/support/dr-execution/world.ts';
+import { manualClock } from '../../../test/support/manual-clock.ts';
+import { memoryCluster } from '../../../test/support/memory-cluster.ts';
+import { directoryStore } from '../../../test/support/store/directory-store.ts';
+import { aKey, keyringOf } from '../../../test/support/store/keyring.ts';
+import { seconds } from '../../domain/base/time.ts';
+import { orderOf } from '../../domain/executions/fencing/orders.ts';
+import { AGENT_SECRET } from '../../domain/objects/own-names.ts';
+import { agentKey, findAgent, mailboxOf } from '../../recovery/fencing/agent-mailbox.ts';
+import type { Cluster } from '../../system/kube/cluster.ts';
+import { type Store, StoreError } from '../../system/store/store.ts';
+import { runFenceAgent } from './agent.ts';
+
+const { signal } = new AbortController();
+const recoveryKey = await aKey();
+const key = agentKey(recoveryKey, 'uid');
+const side = (region: string) => ({ region, namespaces: ['shop'] });
+const move = { epoch: 3, startedAt: '2026-01-01T00:00:00Z', active: side('north'), left: side('west') };
+const never = () => new Promise<never>(() => undefined);
+const ignore = (): void => undefined;
+
+/** Its API server never completes the write of a fence, so an accepted order stays `Stopping`. */
+async function running() {
+  const [clock, files, unreadable] = [manualClock(), new Map<string, Uint8Array>(), new Set<string>()];
+  const store: Store = {
+    ...directoryStore('/nonexistent'),
+    keyring: async () => keyringOf([recoveryKey]),
+    list: async (prefix) => [...files.keys()].filter((name) => name.startsWith(prefix)),
+    get: async (name) => {
+      if (unreadable.has(name)) throw new StoreError('StoreUnavailable', 'cannot read it');
+      return files.get(name);
+    },
+    put: async (name, body) => void files.set(name, body),
+  };
+  const west = memoryCluster('west', { '': ['Secret', 'Namespace'] });
+  const config = btoa(
+    JSON.stringify({ region: 'west', cluster: 'uid', term: 'a', key, store: {}, secrets: {} }),
+  );
+  west.put({ apiVersion: 'v1', kind: 'Secret', metadata: AGENT_SECRET, data: { config } });
+  const cluster: Cluster = {
+    ...west.cluster,
+    get: async (type, ...rest) => {
+      if (type.kind === 'Secret') return west.cluster.get(type, ...rest);
+      const namespace = {
+        apiVersion: 'v1',
+        kind: 'Namespace',
+        metadata: { name: 'kube-system', uid: 'uid' },
+      };
+      return type.kind === 'Namespace' ? namespace : undefined;
+    },
+    list: never,
+    apply: never,
+    create: never,
+  };
+  let count = 0;
+  const stop = new AbortController();
+  const log = { debug: ignore, info: ignore, warn: ignore, error: ignore };
+  const random = () => 1 / (2 + count++);
+  const agent = runFenceAgent(
+    { clock, cluster, log, random, platforms: never, openStore: () => store },
+    stop.signal,
+  );
+  onTestFinished(async () => {
+    stop.abort(new Error('stopped'));
+    await expect(agent).rejects.toThrow('stopped');
+  });
+  const mailbox = mailboxOf(store, 'uid', key);
+  const after = async (wait: number) => {
+    for (let second = 0; second < wait; second++) await clock.advance(seconds(1));
+    const found = await findAgent(store, 'uid', signal);
+    if (found === undefined) throw new Error('the agent has published no report');
+    return { ...found.report, accepted: found.report.results.map(({ scenario }) => scenario) };
+  };
+  const order = (name: string, token: string) =>
+    mailbox.order({ ...orderOf({ namespace: 'dr', name }, move, scenarioSpec), token }, signal);
+  const block = (name: string) => unreadable.add(`antipode/agents/uid/orders/dr.${name}.json`);
+  return { first: await after(2), mailbox, unreadable, after, order, block };
+}
+
+test.each(['term', 'challenge'] as const)(
+  'an order that is put back after a ping has a void %s',
+  async (token) => {
+    const { first, mailbox, after, order } = await running();
+    await mailbox.ping('next', signal);
+    const renewed = await after(6);
+
+    await order('old', first[token]);
+    await order('new', renewed[token]);
+
+    expect((await after(7)).accepted).toEqual(['dr.new']);
+  },
+);
+
+test('neither an unreadable order nor a fence that hangs delays another order', async () => {
+  const { first, after, order, block } = await running();
+  await order('unreadable', first.challenge);
+  block('unreadable');
+  await order('hanging', first.challenge);
+  await after(7);
+
+  await order('shop', first.challenge);
+
+  expect((await after(3)).accepted).toEqual(['dr.hanging', 'dr.shop']);
+});
+
+test.each([
+  ['term', ['dr.shop']],
+  ['challenge', []],
+] as const)(
+  'an order with the %s that was unreadable for a minute and a ping gives %j',
+  async (token, accepted) => {
+    const { first, mailbox, unreadable, after, order, block } = await running();
+    await order('shop', first[token]);
+    block('shop');
+    await mailbox.ping('next', signal);
+    await after(60);
+
+    unreadable.clear();
+
+    expect((await after(7)).accepted).toEqual(accepted);
+  },
+);
