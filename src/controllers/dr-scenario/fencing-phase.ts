@@ -13,7 +13,7 @@ import { type Context, resetReplication } from './context.ts';
 import { lacksAttemptFence } from './fencing/locate.ts';
 import { moveRecordRequestOf, withRecordProblem } from './fencing/move-recorder.ts';
 import { fencingRequestOf, isMoving, runningMoveOf, writtenSpecOf } from './fencing/request.ts';
-import { orderRequestOf } from './fencing/standing-order.ts';
+import { orderRequestOf, selfFencedState } from './fencing/standing-order.ts';
 import { type FencingView, fencingView, hasFences, isFencedIn } from './fencing/view.ts';
 import { identityOf, type ScenarioInputs } from './inputs.ts';
 import { confirmedStanding, inheritsFences, withOwnership } from './ownership/view.ts';
@@ -50,13 +50,12 @@ export async function reconcileFencing(
     standing?.state === 'TakenOver'
       ? undefined
       : fencingRequestOf(gathered, records, inheritsFences(gathered, standing), unverified);
-  const orders = standingOrders.start(key, orderRequestOf(gathered, own, fencing.resultOf(key)));
+  const orderRequest = orderRequestOf(gathered, own, fencing.resultOf(key));
+  const orders = standingOrders.start(key, orderRequest);
   const request = own && { ...own, answer: orders?.result };
   const fences = fencing.start(key, request);
-  const located = withRecordProblem(
-    fencingView(gathered, request, fences, guardFences(key, gathered, context)),
-    recorded,
-  );
+  const breach = guardFences(key, gathered, context) ?? selfFencedState(orderRequest, orders);
+  const located = withRecordProblem(fencingView(gathered, request, fences, breach), recorded);
   const { forgotten } = context.jobs.ownerRecords.resultOf(key) ?? {};
   const findings = {
     standing,

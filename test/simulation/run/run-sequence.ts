@@ -122,6 +122,13 @@ const DIRECTIVES: Readonly<Record<string, Directive>> = {
     await world.until(120, isGreen);
     world.judge('not-protected-again', !isGreen() && 'a scenario is not Protected');
   },
+  /** With `yes` or `no`: whether the status reports that the active region is fenced. */
+  'expect-shown-down': async (world, [answer]) => {
+    const isShown = () => scenarios(world).some(({ status }) => status?.fencingState === 'ActiveFenced');
+    const isRight = () => isShown() === (answer === 'yes');
+    await world.until(30, isRight);
+    world.judge('outage-not-shown', !isRight() && `the status ${isShown() ? 'reports' : 'omits'} a fence`);
+  },
   /** After `deny-exec` and a capture. */
   'expect-prepared-again': async (world) => {
     const isGreen = () => scenarios(world).every(({ status }) => status?.phase === 'Protected');

@@ -1,6 +1,7 @@
 /**
  * The background job that, between moves, keeps an order in the bucket for a region that the operator cannot reach, reads
- * its fence agent's answer, and withdraws every other order.
+ * its fence agent's answer, and withdraws every other order. One for an unreachable active region only loses its token, so
+ * that the agent keeps reporting whether a failover that did not complete has stopped the application.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { FenceOrder, OrderResult } from '../../../api/fence-agent.ts';
@@ -8,7 +9,9 @@ import { scenarioLabel } from '../../../api/ownership.ts';
 import { type Millis, minutes, seconds } from '../../../domain/base/time.ts';
 import { orderOf, resultFor } from '../../../domain/executions/fencing/orders.ts';
 import { knownEpoch } from '../../../domain/executions/fencing/recorded-moves.ts';
+import type { FencingState } from '../../../domain/executions/fencing/state.ts';
 import { findAgent } from '../../../recovery/fencing/agent-mailbox.ts';
+import { removalCommand } from '../../../recovery/fencing/policy.ts';
 import { after } from '../../../system/kube/controller/reconciler.ts';
 import type { Store } from '../../../system/store/store.ts';
 import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
@@ -21,12 +24,16 @@ interface OrderRequest {
   readonly label: string;
   /** A later order is of a move that this operator has missed. */
   readonly epoch: number;
-  readonly agents: readonly { readonly region: string; readonly cluster: string }[];
-  readonly wanted?: { readonly order: FenceOrder; readonly mayOrder: boolean; readonly isAnswering: boolean };
+  readonly agents: readonly Readonly<{ region: string; cluster: string; isAnswering: boolean }>[];
+  readonly wanted?: { readonly order: FenceOrder; readonly mayOrder: boolean };
+  /** The active region, unless the operator has read its fence. */
+  readonly unseen?: string | undefined;
 }
 
 interface Standing {
-  readonly result: OrderResult | undefined;
+  readonly result?: OrderResult | undefined;
+  /** The active region, if it has fenced itself. */
+  readonly stopped?: string | undefined;
   readonly isWithdrawn?: boolean;
   readonly refreshAfter: Millis;
 }
@@ -50,21 +57,31 @@ export function orderRequestOf(
   const own = executions.filter((one) => one.status.plan?.scenarioUid === scenario.uid);
   const epoch = knownEpoch(status, own);
   if (epoch === 0 || isMoving(inputs) || status.attemptedPlacement?.fromStore === true) return undefined;
-  const agents = [...regions].flatMap(([region, { clusterUid: cluster }]) =>
-    cluster ? { region, cluster } : [],
+  const agents = [...regions].flatMap(([region, { clusterUid: cluster, isSelfFencing = false }]) =>
+    cluster ? { region, cluster, isAnswering: isSelfFencing } : [],
   );
-  const common = { label: scenarioLabel(scenario), epoch, agents };
-  if (request?.placement === undefined || object.metadata.deletionTimestamp !== undefined) return common;
+  const label = scenarioLabel(scenario);
+  if (request === undefined || object.metadata.deletionTimestamp) return { label, epoch, agents };
   const { placement, fences, mayOrder = false } = found ?? {};
+  const isRead = (placement?.epoch ?? 0) >= (request.placement?.epoch ?? 0);
+  const { region: active } = request.placement?.active ?? request.spec.source;
+  const isSeen = isRead && fences?.some(({ region }) => region === active);
+  const unseen = isSeen && !regions.get(active)?.isUnreachable ? undefined : active;
+  const common = { label, epoch, agents, unseen };
   // Until the fences are read, the order of a move that has just ended stays, unless that was rolled back.
-  if (placement === undefined || placement.epoch < request.placement.epoch)
+  if (request.placement === undefined || placement === undefined || !isRead)
     return { ...common, agents: agents.filter(({ region }) => region !== request.placement?.left?.region) };
   const { left } = placement;
   const isAllowed = request.regions.some((one) => one.region === left?.region && one.forbidden === undefined);
   if (left === undefined || !isAllowed || fences?.some(({ region }) => region === left.region)) return common;
   const order = orderOf(scenario, { ...placement, left }, request.spec, status.uncopiedData);
-  const isAnswering = regions.get(left.region)?.isSelfFencing === true;
-  return { ...common, wanted: { order, mayOrder, isAnswering } };
+  return { ...common, wanted: { order, mayOrder } };
+}
+
+export function selfFencedState(request?: OrderRequest, standing?: Standing): FencingState | undefined {
+  if (request?.unseen === undefined || request.unseen !== standing?.stopped) return undefined;
+  const message = `the application is down in ${request.unseen}, which fenced itself for a failover and is unreachable. Fail over again, or start it by running there: ${removalCommand(request.label)}`;
+  return { kind: 'ActiveFenced', message };
 }
 
 export const createStandingOrders = (
@@ -76,38 +93,40 @@ export const createStandingOrders = (
       const { agentStore: store } = deps;
       const run = async (bounded: AbortSignal) => store && synchronize(request, store, bounded);
       const answer = await answerWithin(deps.clock, TIMEOUT, signal, run);
-      if (answer.kind === 'failed') {
-        deps.log.info({ scenario: request.label, problem: answer.problem }, 'fence orders are updated later');
-        return { result: before?.result, refreshAfter: RECHECK_INTERVAL };
-      }
-      const { isAnswering, mayOrder } = request.wanted ?? {};
-      // A silent agent's confirmation may be of a fence that is long gone.
-      const result = isAnswering || answer.value?.state !== 'Fenced' ? answer.value : undefined;
-      const interval = mayOrder ? AWAITING_INTERVAL : RECHECK_INTERVAL;
-      return { result, isWithdrawn: !request.wanted, refreshAfter: isAnswering ? interval : IDLE_INTERVAL };
+      if (answer.kind === 'answered')
+        return answer.value ?? { isWithdrawn: true, refreshAfter: IDLE_INTERVAL };
+      deps.log.info({ scenario: request.label, problem: answer.problem }, 'fence orders are updated later');
+      return { ...before, isWithdrawn: false, refreshAfter: RECHECK_INTERVAL };
     },
-    isNews: (before, standing) => !isDeepStrictEqual(before?.result, standing?.result),
+    isNews: (old, now) => !isDeepStrictEqual([old?.result, old?.stopped], [now?.result, now?.stopped]),
     next: (standing) => after(standing?.refreshAfter ?? IDLE_INTERVAL),
   });
 
 /** @throws StoreError, KubeError */
 async function synchronize(
-  { label, epoch, agents, wanted }: OrderRequest,
+  { label, epoch, agents, wanted, unseen }: OrderRequest,
   store: Store,
   signal: AbortSignal,
-): Promise<OrderResult | undefined> {
-  let result: OrderResult | undefined;
-  for (const { region, cluster } of agents) {
+): Promise<Standing> {
+  let [result, stopped, isAwaited]: [OrderResult?, string?, boolean?] = [];
+  for (const { region, cluster, isAnswering } of agents) {
     const agent = await findAgent(store, cluster, signal);
     const stored = await agent?.mailbox.readOrder(label, signal);
+    const isWanted = wanted?.order.move.left.region === region;
+    isAwaited ||= isAnswering && (isWanted || (stored !== undefined && region === unseen));
     if (agent === undefined || (stored?.move.epoch ?? 0) > epoch) continue;
-    if (wanted?.order.move.left.region === region) {
-      await agent.mailbox.order(
-        { ...wanted.order, ...(wanted.mayOrder && { token: agent.report.term }) },
-        signal,
-      );
-      result = resultFor(agent.report, wanted.order);
-    } else if (stored !== undefined) await agent.mailbox.withdraw(label, signal);
+    const { mailbox, report } = agent;
+    if (isWanted) {
+      await mailbox.order({ ...wanted.order, ...(wanted.mayOrder && { token: report.term }) }, signal);
+      result = resultFor(report, wanted.order);
+      // A silent agent's confirmation may be of a fence that is long gone.
+      if (!isAnswering && result?.state === 'Fenced') result = undefined;
+    } else if (stored !== undefined && region === unseen) {
+      const move = { ...stored.move, closedAt: undefined };
+      await mailbox.order({ ...stored, move, token: undefined }, signal);
+      if (isAnswering && (resultFor(report, stored)?.state ?? 'Removed') !== 'Removed') stopped = region;
+    } else if (stored !== undefined) await mailbox.withdraw(label, signal);
   }
-  return result;
+  const interval = wanted?.mayOrder ? AWAITING_INTERVAL : RECHECK_INTERVAL;
+  return { result, stopped, isWithdrawn: !wanted, refreshAfter: isAwaited ? interval : IDLE_INTERVAL };
 }

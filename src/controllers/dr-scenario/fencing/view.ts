@@ -2,8 +2,7 @@
 
 import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import { type FenceStatus } from '../../../api/v1alpha1/dr-scenario-fencing.ts';
-import type { ConditionUpdate } from '../../../domain/base/conditions.ts';
-import { findCondition } from '../../../domain/base/conditions.ts';
+import { type ConditionUpdate, findCondition } from '../../../domain/base/conditions.ts';
 import { asHistory } from '../../../domain/data/points/point-data.ts';
 import { mergedMoves, newestOf, placementAfter } from '../../../domain/executions/fencing/placement.ts';
 import { pendingStandbyFence } from '../../../domain/executions/fencing/standby-fence.ts';
@@ -18,8 +17,7 @@ import { describeUnconfirmed } from '../../../domain/executions/fencing/unconfir
 import { attemptedAfter } from '../../../domain/executions/fencing/unfenced-regions.ts';
 import { describeWrongCluster } from '../../../domain/executions/health/cluster-identity.ts';
 import { effectiveSpec } from '../../../domain/records/scenario/reverse-replication.ts';
-import type { ScenarioInputs } from '../inputs.ts';
-import { identityOf } from '../inputs.ts';
+import { identityOf, type ScenarioInputs } from '../inputs.ts';
 import { type FencingRequest, type FencingResult, runningMoveOf } from './request.ts';
 
 export interface FencingView {
@@ -37,7 +35,7 @@ export function fencingView(
   result: FencingResult | undefined,
   breach?: FencingState,
 ): FencingView {
-  const before = withoutLiftedPlacement(inputs.parsed.status, result);
+  const before = withoutLiftedPlacement(inputs.parsed.status, result, breach);
   const placement = newestOf([
     result?.placement,
     placementAfter(before.placement, inputs.executions, inputs.object.metadata.uid),
@@ -121,10 +119,12 @@ function unlessReplaced(
 function withoutLiftedPlacement(
   status: DRScenarioStatus,
   result: FencingResult | undefined,
+  breach: FencingState | undefined,
 ): DRScenarioStatus {
   const isLifted = result?.liftedEpoch !== undefined && result.liftedEpoch === status.placement?.epoch;
   const isWithdrawn = status.fencingState === 'StandbyPending' && pendingStandbyFence(status) === undefined;
-  if (!isLifted && !isWithdrawn) return status;
+  const isReopened = status.fencingState === 'ActiveFenced' && (status.placement ?? breach) === undefined;
+  if (!isLifted && !isWithdrawn && !isReopened) return status;
   return {
     ...status,
     ...(isLifted && { placement: undefined }),

@@ -127,7 +127,7 @@ function fencedByUnknownMove({ request, observations }: FencingRun, region: stri
   const { epoch, execution } = request.targetPlacement ?? {};
   const why =
     observations.get(region)?.fence?.epoch === epoch
-      ? `${region} was fenced by DRExecution ${execution}, which did not complete. Another failover continues it`
+      ? `${region} was fenced by DRExecution ${execution}, which did not complete, so the application is down there. Another failover continues it`
       : `${region} was fenced by an execution whose result is unknown to this operator`;
   return undecided(request.scenario, why);
 }
