@@ -3,6 +3,7 @@
 import type { KubeObject } from '../api/object.ts';
 import type { Clock } from '../domain/base/time.ts';
 import type { Platform } from '../domain/data/platform/controllers.ts';
+import type { Ping } from '../domain/executions/fencing/orders.ts';
 import type { AccessPolicy } from '../domain/records/access/grant.ts';
 import type { DnsPublisher } from '../recovery/dns/external-dns.ts';
 import type { Transfers } from '../replication/volumes/transfers.ts';
@@ -38,6 +39,8 @@ interface Provided extends Omit<ScenarioAccess, 'clusters'> {
   readonly keyring: KeyringReader;
   /** The installation's bucket, only for the folders of the fence agents. Undefined if it has none. */
   readonly agentStore: Store | undefined;
+  /** By cluster UID. A failover waits only for what remains of an agent's time to answer. */
+  readonly agentPings: Map<string, Ping>;
   /** All scenarios are fenced at once when a region returns, so they share one read of its controllers. */
   readonly platforms: SharedRead<Platform>;
   readonly announcer: DnsPublisher;

@@ -133,6 +133,7 @@ export function createReconcilers(
   const agents = new Map<string, Update>();
   const common = {
     agentStore: bucket && stores.at(bucket),
+    agentPings: new Map(),
     objective,
     cachedObjective: deps.cachedObjective,
     objectiveUid,

@@ -16,9 +16,11 @@ import { recoveryPointKind } from '../api/v1alpha1/recovery-point.ts';
 import { regionHealthKind } from '../api/v1alpha1/region-health.ts';
 import { storedExecution, storedPoint, storedRegion } from '../api/v1alpha1/stored.ts';
 import type { Watched } from '../controllers/deps.ts';
+import { failoverSource } from '../controllers/fence-agent/supervisor.ts';
 import { resourceOf } from '../controllers/resources.ts';
 import { isAutomatic } from '../domain/executions/admission/admit.ts';
 import { priorityOf } from '../domain/executions/failover-queue/snapshot.ts';
+import { agentAnswers } from '../domain/executions/health/region-facts.ts';
 import { isEndPhase } from '../domain/records/journal/ended.ts';
 import { isHalfRestored, recaptureStart } from '../domain/records/journal/restore-frame.ts';
 import { homeRegionOf } from '../domain/records/scenario/shards.ts';
@@ -102,6 +104,7 @@ export function startTriggers(
     { of: generation, act: executionChanged },
     { of: phase, act: executionChanged },
     { of: restoreStage, act: executionChanged },
+    { of: failoverSource, act: () => addAll(regionInformer.list(), agents) },
     notifyReaction,
   ]);
   const pointChanged = (key: Key, object: KubeObject | undefined): void => {
@@ -116,6 +119,7 @@ export function startTriggers(
     { of: generation, act: regionChanged },
     { of: verdict, act: everyScenario },
     { of: withheld, act: everyScenario },
+    { of: (region) => String(agentAnswers(storedRegion(region).status)), act: everyScenario },
     notifyReaction,
     { ...notifyReaction, of: testRequest },
   ]);

@@ -20,7 +20,7 @@ export interface LocalState {
   readonly lostRegion: string;
   /** Its API server answers all the same. */
   readonly isReachable: boolean;
-  /** The UID of its cluster, if its fence agent answers. */
+  /** The UID of its cluster, if it has a fence agent. */
   readonly agent: string | undefined;
   /** The execution to run. */
   readonly execution: JournalEntry;
@@ -32,8 +32,8 @@ export interface LocalState {
 
 const SELF_FENCING = {
   type: 'SelfFencing',
-  status: 'True',
-  reason: 'AgentWatching',
+  status: 'Unknown',
+  reason: 'AgentUnchecked',
   message: '',
   lastTransitionTime: '1970-01-01T00:00:00Z',
 };

@@ -3,42 +3,34 @@ import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { Placement } from '../../api/v1alpha1/placement.ts';
 import { answerWithin } from '../../controllers/optional-read.ts';
 import { seconds } from '../../domain/base/time.ts';
-import { MAX_AGENT_SILENCE, orderOf } from '../../domain/executions/fencing/orders.ts';
+import { orderOf, type Ping } from '../../domain/executions/fencing/orders.ts';
 import { findAgent, newToken } from '../../recovery/fencing/agent-mailbox.ts';
 import type { ScenarioName } from '../../replication/scenario.ts';
 import type { Store } from '../../system/store/store.ts';
 import type { CliContext } from '../context.ts';
 
-const POLL_INTERVAL = seconds(1);
 const STORE_TIMEOUT = seconds(5);
 
 /** The scenarios of one command share its store, and wait for a lost region only once. */
-const silent = new WeakMap<Store, Set<string>>();
+const pings = new WeakMap<Store, Map<string, Ping>>();
+export const pingsThrough = (store: Store): Map<string, Ping> => pings.getOrInsert(store, new Map());
 
-/** Read-only credentials are enough for a recovery, so a ping that cannot be written counts as unanswered. */
-export async function agentAnswers(store: Store, cluster: string, cli: CliContext): Promise<boolean> {
-  const known = silent.getOrInsert(store, new Set());
-  if (known.has(cluster)) return false;
-  const answer = await answerWithin(cli.clock, MAX_AGENT_SILENCE, cli.signal, async (signal) => {
-    const [agent, nonce] = [await findAgent(store, cluster, signal), newToken(cli.random)];
-    if (agent === undefined) return false;
-    await agent.mailbox.ping(nonce, signal);
-    while ((await findAgent(store, cluster, signal))?.report.echo !== nonce)
-      await cli.clock.sleep(POLL_INTERVAL, signal);
-    return true;
+/** Starts the agent's time to answer. @returns false if there is no agent, or the credentials are read-only */
+export async function pingAgent(store: Store, cluster: string, cli: CliContext): Promise<boolean> {
+  if (pingsThrough(store).has(cluster)) return true;
+  await answerWithin(cli.clock, STORE_TIMEOUT, cli.signal, async (signal) => {
+    const agent = await findAgent(store, cluster, signal);
+    await agent?.mailbox.ping(newToken(cli.random), signal);
+    if (agent) pingsThrough(store).set(cluster, { at: cli.clock.tick(), earlierEcho: agent.report.echo });
   });
-  if (answer.kind === 'answered' && answer.value) return true;
-  known.add(cluster);
-  return false;
+  return pingsThrough(store).has(cluster);
 }
+
+type Source = Readonly<{ store: Store; scenario: ScenarioName; sourceCluster: string | undefined }>;
 
 /** Orders the source to fence itself whenever it returns. @returns whether the order is in the bucket */
 export async function leaveOrder(
-  {
-    store,
-    scenario,
-    sourceCluster,
-  }: { store: Store; scenario: ScenarioName; sourceCluster: string | undefined },
+  { store, scenario, sourceCluster }: Source,
   placement: Placement | undefined,
   spec: DRScenarioSpec,
   cli: CliContext,

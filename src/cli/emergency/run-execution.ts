@@ -30,6 +30,7 @@ import type { Log } from '../../system/runtime/log.ts';
 import { createSlots } from '../../system/runtime/slots.ts';
 import type { SecretReader } from '../../system/store/secrets.ts';
 import type { Store } from '../../system/store/store.ts';
+import { pingsThrough } from './order-fence.ts';
 import { isReleasedInStore } from './stored-scenarios.ts';
 
 export interface EmergencyDeps {
@@ -146,6 +147,7 @@ function executionDeps(deps: EmergencyDeps): Omit<ExecutionDeps, 'hooks' | 'life
     storePlace: () => place,
     store: () => store,
     agentStore: store,
+    agentPings: pingsThrough(store),
     isReleased: (label, signal) => isReleasedInStore(label, store, signal),
     announcer: externalDnsPublisher(objective),
     platforms: platformReads(clock),

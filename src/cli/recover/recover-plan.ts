@@ -35,7 +35,7 @@ import {
   RESTART_HINT,
   type Successor,
 } from '../emergency/journal.ts';
-import { agentAnswers } from '../emergency/order-fence.ts';
+import { pingAgent } from '../emergency/order-fence.ts';
 import type { EmergencyDeps } from '../emergency/run-execution.ts';
 import { openStoredPoint, storedPoints } from '../emergency/stored-points.ts';
 import { loadScenarioFile } from '../input/scenario-file.ts';
@@ -136,11 +136,11 @@ export async function prepareRecovery(
     : (await readMarker(store, name, signal))?.verified?.sourceCluster;
   const [found, isSelfFencing] = await Promise.all([
     leavesSource ? 'this is a rehearsal' : findSource(point, options, cli),
-    !leavesSource && sourceCluster !== undefined && agentAnswers(store, sourceCluster, cli),
+    !leavesSource && sourceCluster !== undefined && pingAgent(store, sourceCluster, cli),
   ]);
   const unreached = (why: string): string =>
     isSelfFencing
-      ? `${sourceRegion} answers only through the bucket: it stops the application's Pods itself, and its last writes are lost`
+      ? `${sourceRegion} is ordered to fence itself, and its last writes are lost: ${why}. If it is still serving but does not answer through the bucket, both regions will run the application (split-brain risk)`
       : `${sourceRegion} is not fenced: ${why}. If it is still serving, both regions will run the application (split-brain risk)`;
   return {
     sourceCluster,

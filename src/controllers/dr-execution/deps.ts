@@ -24,7 +24,8 @@ import { createWorkloadThrottle, type WorkloadThrottle } from './running/workloa
 
 export interface ExecutionDeps
   extends Deps<'objective' | 'cachedObjective' | 'objectiveUid' | 'accessPolicy' | 'transfers' | 'platforms'>,
-    Deps<'announcer' | 'authority' | 'resolveHost' | 'clock' | 'log' | 'events' | 'lifetime' | 'agentStore'> {
+    Deps<'announcer' | 'authority' | 'resolveHost' | 'clock' | 'log' | 'events' | 'lifetime'>,
+    Deps<'agentStore' | 'agentPings'> {
   readonly clusters: Clusters;
   readonly engine: (spec: DRScenarioSpec) => Engine;
   readonly points: (spec: DRScenarioSpec) => Points;
@@ -71,6 +72,7 @@ export const standaloneDeps = (objective: Cluster, clock: Clock) =>
   ({
     cachedObjective: objective,
     agentStore: undefined,
+    agentPings: new Map(),
     isReleased: (label, signal) => hasReleasedFences(label, objective, signal),
     turns: { requestPreparation: ignore, requestStart: ignore },
     transfers: { of: () => [] },

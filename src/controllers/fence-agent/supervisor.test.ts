@@ -8,8 +8,9 @@ import { agentConfig } from '../../api/fence-agent.ts';
 import { parseJson, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { seconds } from '../../domain/base/time.ts';
+import { isUnanswered, type Ping } from '../../domain/executions/fencing/orders.ts';
 import { AGENT_SECRET } from '../../domain/objects/own-names.ts';
-import { mailboxOf } from '../../recovery/fencing/agent-mailbox.ts';
+import { findAgent, mailboxOf } from '../../recovery/fencing/agent-mailbox.ts';
 import type { Store } from '../../system/store/store.ts';
 import type { Update } from '../region-health/access-conditions.ts';
 import { agentSupervisor } from './supervisor.ts';
@@ -65,11 +66,14 @@ function supervised(scenarios: readonly KubeObject[]) {
     };
   };
   let count = 0;
+  const agentPings = new Map<string, Ping>();
+  const executions: KubeObject[] = [];
   const reconcile = agentSupervisor({
     clock,
     conditions,
     agentStore: store,
-    watched: { regions: () => [regionHealth()], scenarios: () => scenarios, executions: () => [] },
+    agentPings,
+    watched: { regions: () => [regionHealth()], scenarios: () => scenarios, executions: () => executions },
     clusters: { region: () => ({ kind: 'available', cluster: inRegion.cluster }) },
     place: { azure: { account: 'backups', container: 'points', credentialsSecret: 'own' } },
     stores: { at: ({ filesystem }) => (filesystem ? directoryStore('/nonexistent') : store) },
@@ -91,7 +95,9 @@ function supervised(scenarios: readonly KubeObject[]) {
     const { nonce } = await mailbox.list(signal);
     await mailbox.publish({ term, challenge: '', echo: nonce, results: [] }, signal);
   };
-  return { health, files, inRegion, config, check, answer };
+  const isSilent = async (): Promise<boolean> =>
+    isUnanswered(agentPings.get('first'), (await findAgent(store, 'first', signal))?.report, clock.tick());
+  return { health, files, inRegion, executions, config, check, answer, isSilent };
 }
 
 async function watching() {
@@ -142,4 +148,34 @@ test('a lost ping is sent again to a region that is cut off', async () => {
   await answer();
 
   expect(await check(15)).toBe('AgentWatching');
+});
+
+test('an emptied Secret is filled again within a minute, and an intact one keeps its term', async () => {
+  const { inRegion, check, config } = await watching();
+  const { term } = agentConfig.parse(config());
+  await check(60);
+  expect(config()?.term).toBe(term);
+
+  inRegion.put(EMPTY);
+  await check(60);
+  expect(config()?.cluster).toBe('first');
+});
+
+test("the agent's time to answer begins with a failover, although its region still looks healthy", async () => {
+  const { executions, check, answer, isSilent } = await watching();
+  executions.push({
+    apiVersion: 'antipode.dev/v1alpha1',
+    kind: 'DRExecution',
+    metadata: { namespace: 'dr', name: 'shop' },
+    spec: { kind: 'Failover' },
+    status: { phase: 'Running', plan: { sourceRegion: region } },
+  });
+  await check(20);
+  await check(7);
+  expect(await isSilent()).toBe(false);
+  await check(1);
+  expect(await isSilent()).toBe(true);
+
+  await answer();
+  expect(await isSilent()).toBe(false);
 });

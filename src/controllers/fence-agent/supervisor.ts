@@ -10,6 +10,7 @@ import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
 import { parseResource } from '../../api/v1alpha1/parse.ts';
 import type { RegionHealthReason } from '../../api/v1alpha1/reasons/region-health.ts';
 import { regionHealthKind } from '../../api/v1alpha1/region-health.ts';
+import { storedExecution } from '../../api/v1alpha1/stored.ts';
 import { findCondition } from '../../domain/base/conditions.ts';
 import { between, minutes, seconds, type Tick } from '../../domain/base/time.ts';
 import { MAX_AGENT_SILENCE } from '../../domain/executions/fencing/orders.ts';
@@ -33,7 +34,7 @@ import type { Deps } from '../deps.ts';
 import { answerWithin } from '../optional-read.ts';
 import { type Update, update } from '../region-health/access-conditions.ts';
 
-export interface SupervisorDeps extends Deps<'watched' | 'clock' | 'agentStore'> {
+export interface SupervisorDeps extends Deps<'watched' | 'clock' | 'agentStore' | 'agentPings'> {
   readonly clusters: Pick<Clusters, 'region'>;
   readonly place: StoreSpec | undefined;
   readonly stores: Pick<Stores, 'at'>;
@@ -45,11 +46,13 @@ export interface SupervisorDeps extends Deps<'watched' | 'clock' | 'agentStore'>
 
 interface Contact {
   /** Forgotten when the region is unreachable, so that its return voids all orders at once. */
-  renewed?: { readonly cluster: string; readonly at: Tick } | undefined;
+  renewed?: Readonly<{ cluster: string; config: string; at: Tick; readAt: Tick }> | undefined;
   ping?: Readonly<{ nonce: string; at: Tick; isTroubled: boolean; isAnswered: boolean }> | undefined;
 }
 
 const RENEWAL_INTERVAL = minutes(10);
+/** A GitOps tool may empty the Secret, and a restore of etcd brings an earlier one back. */
+const SECRET_CHECK_INTERVAL = minutes(1);
 /** The credentials must outlast a lost operator. A store shortens this to its own limit. */
 const CREDENTIALS_LIFE = minutes(7 * 24 * 60);
 const TROUBLED_PING_INTERVAL = seconds(30);
@@ -64,6 +67,12 @@ const MISSING = lacking('AgentMissing', 'the region has no fence agent');
 const SILENT = lacking('AgentSilent', 'the fence agent does not answer through the bucket');
 const NO_KEY = lacking('AgentUnchecked', 'the fence agent needs a key: set volumes.mover.credentialsSecret');
 const WATCHING = update(SELF_FENCING, 'True', 'AgentWatching', 'the fence agent answers through the bucket');
+
+/** The region that a running failover leaves, or else an empty string. */
+export function failoverSource(execution: KubeObject): string {
+  const { spec, status } = storedExecution(execution);
+  return (spec?.kind === 'Failover' && status?.phase === 'Running' && status.plan?.sourceRegion) || '';
+}
 
 /** The reconciler's keys are region names. */
 export function agentSupervisor(deps: SupervisorDeps): Reconcile {
@@ -111,19 +120,26 @@ async function check(
   const isReachable =
     findCondition(status.conditions, 'Reachable')?.status === 'True' && status.otherClusterUid === undefined;
   const ageOf = (tick: Tick): number => between(tick, clock.tick());
+  const { renewed } = contact;
   if (!isReachable || access.kind === 'unavailable') contact.renewed = undefined;
-  else if (contact.renewed?.cluster !== cluster || ageOf(contact.renewed.at) >= RENEWAL_INTERVAL) {
+  else if (renewed?.cluster !== cluster || ageOf(renewed.readAt) >= SECRET_CHECK_INTERVAL) {
     const secret = await access.cluster.get(SECRETS, AGENT_SECRET, signal);
     if (secret === undefined) return MISSING;
-    const wanted = await configFor(region, cluster, deps, signal);
-    const config = wanted ? Buffer.from(JSON.stringify(wanted)).toString('base64') : null;
-    if (config ?? textAt(secret, 'data', 'config'))
-      await access.cluster.mergePatch(SECRETS, AGENT_SECRET, { data: { config } }, signal);
-    if (config === null) return NO_KEY;
-    [contact.ping, contact.renewed] = [undefined, { cluster, at: clock.tick() }];
+    const [stored, at] = [textAt(secret, 'data', 'config'), clock.tick()];
+    if (renewed?.cluster === cluster && renewed.config === stored && ageOf(renewed.at) < RENEWAL_INTERVAL)
+      contact.renewed = { ...renewed, readAt: at };
+    else {
+      const wanted = await configFor(region, cluster, deps, signal);
+      const config = wanted ? Buffer.from(JSON.stringify(wanted)).toString('base64') : null;
+      if (config ?? stored)
+        await access.cluster.mergePatch(SECRETS, AGENT_SECRET, { data: { config } }, signal);
+      if (config === null) return NO_KEY;
+      [contact.ping, contact.renewed] = [undefined, { cluster, config, at, readAt: at }];
+    }
   }
   // An API server can outlive the nodes, and with them the agent.
-  const isTroubled = contact.renewed === undefined || verdict !== 'Healthy';
+  const isLeft = deps.watched.executions().some((one) => failoverSource(one) === region);
+  const isTroubled = contact.renewed === undefined || verdict !== 'Healthy' || isLeft;
   const { ping: last } = contact;
   const isOld = last?.isTroubled !== isTroubled || (isTroubled && ageOf(last.at) >= TROUBLED_PING_INTERVAL);
   if (last?.isAnswered && !isOld) return WATCHING;
@@ -135,6 +151,7 @@ async function check(
   const key = agentKey(await requiredKey(store, signal), cluster);
   const mailbox = (contact.renewed === undefined && agent?.mailbox) || mailboxOf(store, cluster, key);
   if (!isAnswered) await mailbox.ping(ping.nonce, signal);
+  if (ping !== last) deps.agentPings.set(cluster, { at: clock.tick(), earlierEcho: agent?.report.echo });
   contact.ping = { ...ping, isTroubled, isAnswered };
   if (isAnswered) return WATCHING;
   return ageOf(ping.at) > MAX_AGENT_SILENCE ? SILENT : undefined;

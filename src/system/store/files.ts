@@ -2,8 +2,7 @@
  * Wraps the `node:fs/promises` operations that a store needs with a concurrency slot, a timeout and a signal. An
  * unresponsive volume then blocks a thread, but never the caller.
  */
-import type { Dirent, Stats } from 'node:fs';
-import { constants } from 'node:fs';
+import { constants, type Dirent, type Stats } from 'node:fs';
 import {
   copyFile,
   type FileHandle,

@@ -1,6 +1,5 @@
 /** Retries transient server errors. It gives up after a few attempts, because the caller retries later anyway. */
-import type { Clock } from '../../domain/base/time.ts';
-import { millis, seconds } from '../../domain/base/time.ts';
+import { type Clock, millis, seconds } from '../../domain/base/time.ts';
 import { backoffDelay, type Random } from '../runtime/backoff.ts';
 
 /** The total number of attempts, which take about three seconds together. */

@@ -1,7 +1,12 @@
 /** The step in which a failover has the source's fence agent stop the application, because `close` could not. */
 import { seconds } from '../../../domain/base/time.ts';
 import { placementAt } from '../../../domain/executions/fencing/epochs.ts';
-import { MAX_AGENT_SILENCE, orderOf, resultFor } from '../../../domain/executions/fencing/orders.ts';
+import {
+  isUnanswered,
+  MAX_AGENT_SILENCE,
+  orderOf,
+  resultFor,
+} from '../../../domain/executions/fencing/orders.ts';
 import { SOURCE_STEP_LIMIT } from '../../../domain/records/journal/pacing.ts';
 import type { Observation } from '../../../domain/records/journal/reducer.ts';
 import { hasSucceeded } from '../../../domain/records/journal/rollback.ts';
@@ -42,10 +47,10 @@ export const selfFence: StepActions = {
 /** The step counts as applied once the agent has accepted the order. @returns undefined until then */
 async function order(context: StepContext, signal: AbortSignal): Promise<Observation | undefined> {
   const { execution, plan, acceptedSpec } = context.world;
-  const { agentStore } = context.deps;
+  const { agentStore, agentPings, clock } = context.deps;
   const { move } = plan;
   const agent = agentStore && move?.agent !== undefined && (await findAgent(agentStore, move.agent, signal));
-  if (!agent || move === undefined)
+  if (!agent || move?.agent === undefined)
     return { kind: 'failed', message: `${plan.sourceRegion} has no fence agent` };
   const { startedAt = '' } = execution.status;
   const left = { ...placementAt('over', { move, execution: execution.name, startedAt }), left: move.from };
@@ -57,6 +62,8 @@ async function order(context: StepContext, signal: AbortSignal): Promise<Observa
   );
   const result = resultFor(agent.report, wanted);
   if (result === undefined) {
+    if (isUnanswered(agentPings.get(move.agent), agent.report, clock.tick()))
+      return { kind: 'failed', message: `${plan.sourceRegion} does not answer through the bucket` };
     await agent.mailbox.order({ ...wanted, token: agent.report.challenge }, signal);
     return undefined;
   }

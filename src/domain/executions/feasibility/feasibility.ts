@@ -13,8 +13,7 @@ import type { MissingDependency } from '../../records/scenario/feasibility-findi
 import { describeFinding, type Finding } from '../../records/scenario/feasibility-finding.ts';
 import { shortestRpo } from '../protection/capture-schedule.ts';
 import type { Samples } from './durations.ts';
-import type { Basis, Estimate, Forecast } from './forecast.ts';
-import { lengthOf } from './forecast.ts';
+import { type Basis, type Estimate, type Forecast, lengthOf } from './forecast.ts';
 import { describeVolumeRpo, type VolumeRpo } from './volume-rpo.ts';
 
 /** The result of the server-side dry run in the recovery cluster. */

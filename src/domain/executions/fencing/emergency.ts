@@ -17,7 +17,7 @@ export interface EmergencyFacts {
   readonly fence: Placement | undefined;
   /** The fence records an emergency recovery that this one replaces. */
   readonly isReplacing?: boolean;
-  /** The source's fence agent answers, and it exists only where fencing is permitted. */
+  /** The source has a fence agent, which exists only where fencing is permitted. */
   readonly isSelfFencing?: boolean;
 }
 

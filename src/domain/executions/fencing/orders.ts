@@ -6,12 +6,18 @@ import type { AgentReport, FenceOrder, OrderResult } from '../../../api/fence-ag
 import { scenarioLabel } from '../../../api/ownership.ts';
 import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { Placement } from '../../../api/v1alpha1/placement.ts';
-import { seconds } from '../../base/time.ts';
+import { between, seconds, type Tick } from '../../base/time.ts';
 import { isOpenIn } from './epochs.ts';
 
 export const AGENT_POLL_INTERVAL = seconds(5);
 /** An agent that takes longer to answer counts as silent. */
 export const MAX_AGENT_SILENCE = seconds(8);
+
+/** When this process sent its last ping, and the echo that the agent's report had then. */
+export type Ping = Readonly<{ at: Tick; earlierEcho: string | undefined }>;
+
+export const isUnanswered = (ping: Ping | undefined, report: AgentReport | undefined, now: Tick): boolean =>
+  ping !== undefined && ping.earlierEcho === report?.echo && between(ping.at, now) >= MAX_AGENT_SILENCE;
 
 /** The bucket is not encrypted, so the order has no transforms and no scripts. */
 export function orderOf(

@@ -55,5 +55,8 @@ export const describeRejection = (region: string, consequence: string): string =
 export const isUnused = ({ conditions = [] }: Unparsed<RegionHealthStatus>): boolean =>
   ['NoProbePassedYet', 'ScaledToZero'].includes(findCondition(conditions, 'Healthy')?.reason ?? '');
 
+export const agentAnswers = (status: Unparsed<RegionHealthStatus> | undefined): boolean =>
+  findCondition(status?.conditions, 'SelfFencing')?.status === 'True';
+
 export const canTakeOver = ({ verdict, isUnproven }: Pick<RegionFacts, 'verdict' | 'isUnproven'>): boolean =>
   verdict === 'Healthy' || verdict === 'Degraded' || isUnproven === true;

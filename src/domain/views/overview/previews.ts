@@ -5,7 +5,6 @@
  */
 
 import type { DRExecutionSpec } from '../../../api/v1alpha1/dr-execution.ts';
-import { findCondition } from '../../base/conditions.ts';
 import { counted, firstFew, firstLines } from '../../base/first-few.ts';
 import { formatBytes } from '../../base/progress.ts';
 import { formatDuration, type Millis, millis, seconds } from '../../base/time.ts';
@@ -21,6 +20,7 @@ import type { Evidence } from '../../executions/admission/admission-rules.ts';
 import { pointFor, violationsOf } from '../../executions/admission/admit.ts';
 import { type Downtime, predictDowntime } from '../../executions/admission/move-obstacle.ts';
 import type { Violation } from '../../executions/admission/violation.ts';
+import { agentAnswers } from '../../executions/health/region-facts.ts';
 import { copiesIn, missingVolumes } from '../../executions/protection/copies.ts';
 import { describeLossFully, type Loss, lossOf } from '../../executions/protection/loss.ts';
 import { isOutageGap } from '../../executions/protection/verdict.ts';
@@ -160,8 +160,7 @@ export function previewFailover(facts: ScenarioFacts, recoveryPoint: string): Fa
   const request = { kind: 'Failover', from, recoveryPoint } as const;
   const choice = pointFor(visibleFacts(facts, request));
   const closes = conditionOf(facts, 'Closable')?.status === 'True';
-  const selfFences =
-    closes && findCondition(facts.active?.status.conditions, 'SelfFencing')?.status === 'True';
+  const selfFences = closes && agentAnswers(facts.active?.status);
   const common = {
     from,
     to,

@@ -13,6 +13,7 @@ import { alike, indexBy } from '../../base/alike.ts';
 import { findCondition } from '../../base/conditions.ts';
 import { counted, firstFew } from '../../base/first-few.ts';
 import { formatDuration, type Instant, type Millis, millis, seconds } from '../../base/time.ts';
+import { agentAnswers } from '../../executions/health/region-facts.ts';
 import { standsForNamespace } from '../../executions/ownership/owners.ts';
 import { type Loss, millisOf } from '../../executions/protection/loss.ts';
 import { isPlannedMove, moves } from '../../records/journal/plan-kind.ts';
@@ -305,7 +306,7 @@ export function groupConsequence(request: GroupRequest, { regions, scenarios, no
     .owners.filter(({ status }) => findCondition(status.conditions, 'Closable')?.status !== 'True')
     .map(scenarioKeyOf);
   return unfenceable.length === 0
-    ? `${state}. If it answers, each application is fenced and captured first. Otherwise ${describeSelfFencing(findCondition(source?.status.conditions, 'SelfFencing')?.status === 'True')}`
+    ? `${state}. If it answers, each application is fenced and captured first. Otherwise ${describeSelfFencing(agentAnswers(source?.status))}`
     : `${state}. It will NOT be fenced for ${firstFew(unfenceable, 5)} until Antipode has the permission: see their Closable condition. Both regions can then run them (split-brain risk)`;
 }
 

@@ -10,8 +10,7 @@ import {
   scenarioKeyOf,
   specOf,
 } from '../../../records/scenario/facts.ts';
-import type { MissingDependency } from '../../../records/scenario/feasibility-finding.ts';
-import { describeFinding } from '../../../records/scenario/feasibility-finding.ts';
+import { describeFinding, type MissingDependency } from '../../../records/scenario/feasibility-finding.ts';
 
 /** Returns the keys of the other scenarios that protect the dependency's namespace between the same two regions. */
 export type Providers = (dependency: Pick<MissingDependency, 'object' | 'providedBy'>) => readonly string[];
