@@ -64,7 +64,7 @@ test-faults: node_modules/.installed ## Random sequences of actions and overlapp
 test-kind: node_modules/.installed ## Tests with real Pods on kind; needs Docker or podman (ARGS=selection runs each component once; all take six hours)
 	@npx vitest run --project kind $(ARGS)
 
-BENCHMARKS := blocks cli cluster data database failover mover pauses region replication requests scenarios timing wal
+BENCHMARKS := blocks cli cluster commands data database failover mover pauses region replication requests scenarios timing wal
 # Only the command line sets this, because some systems export their host name as NAME.
 NAME = failover
 
