@@ -3,7 +3,8 @@ import { worldOf } from '../../../../test/support/dr-execution/world.ts';
 import { NOW } from '../../../../test/support/overview/fixtures.ts';
 import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import { rollbackReport } from '../../executions/report/report.ts';
-import { mayHaveStartedPods, rolledBackWrites } from './rollback-writes.ts';
+import { rolledBackWrites } from './rollback-writes.ts';
+import { mayHaveStartedPods } from './started-pods.ts';
 import { pendingStep, type StepKind } from './step-kinds.ts';
 
 const [since, until] = ['2026-03-01T12:00:00Z', '2026-03-01T12:00:16Z'];
