@@ -122,7 +122,7 @@ subjects:
 {{- if not (include "antipode.hasFixedIDs" .) }}
 ---
 # The mover runs as root to preserve file ownership. OpenShift has no narrower built-in constraint that also allows
-# its capabilities. Pod Security and mover-policies.yaml still limit its Pods.
+# its capabilities. Pod Security still limits its Pods.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:

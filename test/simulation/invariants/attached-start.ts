@@ -1,4 +1,5 @@
 /** On cloud disks, a moved application takes over the attachments of its pre-filled volumes. */
+import { claimNamesOf } from '../kubernetes/objects.ts';
 import { runsWhole } from '../world/truth.ts';
 import type { World } from '../world/world.ts';
 
@@ -9,9 +10,12 @@ export async function expectAttachedStart(world: World, [name]: readonly string[
   if (application === undefined) throw new Error(`"${name}" is not an application of this sequence`);
   const attachments = () => target.api.all('VolumeAttachment').map(({ metadata }) => metadata.uid);
   const [before, seen] = [new Set(attachments()), new Set<string>()];
+  const claims = world.regions[0].api.all('PersistentVolumeClaim', application);
   const runs = (): boolean => {
     for (const uid of attachments()) seen.add(uid);
-    return runsWhole(target, application);
+    const pods = target.runningPods().filter(({ metadata }) => metadata.namespace === application);
+    const mounted = pods.flatMap(claimNamesOf);
+    return runsWhole(target, application) && claims.every(({ metadata }) => mounted.includes(metadata.name));
   };
   await world.until(300, runs, 0.1);
   const added = seen.difference(before).size;

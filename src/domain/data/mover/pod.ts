@@ -29,7 +29,6 @@ import {
   WORK_DIRECTORY,
 } from './task.ts';
 
-/** The chart's admission policy allows only this command. */
 const COMMAND = ['/usr/local/bin/node', '/app/dist/mover/main.js'];
 /** To read any file, and to restore owners, modes, file capabilities and devices. All are within Pod Security `baseline`. */
 const CAPABILITIES = ['CHOWN', 'DAC_OVERRIDE', 'FOWNER', 'FSETID', 'MKNOD', 'SETFCAP'];

@@ -71,10 +71,14 @@ export const maxWaitingPods = (occasion: Occasion, maxPods: number): number =>
  * counts the preferences of a node's Pods for a new one. With the lowest weight, that Pod's own affinities win.
  */
 export function attracting(neighbour: KubeObject, namespace: string, matchLabels?: Labels): Fields {
-  const term = { topologyKey: HOST_LABEL, namespaces: [namespace], labelSelector: { matchLabels } };
-  const affinity = { podAffinity: { [PREFERRED]: [{ weight: 1, podAffinityTerm: term }] } };
   const place = pick(fieldsAt(neighbour, 'spec'), ['nodeName', 'tolerations']);
-  return { ...place, ...(matchLabels && { affinity }) };
+  return matchLabels ? drawnTo(place, { namespaces: [namespace], labelSelector: { matchLabels } }, 1) : place;
+}
+
+/** Adds to a Pod's scheduling fields that it prefers the nodes of these Pods. */
+export function drawnTo(scheduling: Fields, pods: Fields, weight: number): Fields {
+  const podAffinity = { [PREFERRED]: [{ weight, podAffinityTerm: { ...pods, topologyKey: HOST_LABEL } }] };
+  return { ...scheduling, affinity: { ...fieldsAt(scheduling, 'affinity'), podAffinity } };
 }
 
 /** A volume that is read beside the Pod that uses it. */

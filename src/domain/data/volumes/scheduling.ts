@@ -318,7 +318,8 @@ export function firstPodScheduling(workload: Workload, around: Surroundings): Fi
   return narrowedTo(nodesFor(wanted, open).length > 0 ? wanted : required, [], preferred);
 }
 
-const isSibling = ({ key, isApart, strength }: Tie): boolean =>
+/** The two volumes are used on one node. */
+export const isSibling = ({ key, isApart, strength }: Tie): boolean =>
   key === HOST_LABEL && !isApart && strength === 'Required';
 
 function requiredOf(workload: Workload, placed: readonly Placed[], nodes: readonly KubeObject[]): Fields {

@@ -20,7 +20,6 @@ import { removeMoverObjects } from '../remove.ts';
 import { createAlias } from '../source-volumes.ts';
 import { type Duty, isNodeClosed, WaitingMover, waitWith } from '../waiting-mover.ts';
 import type { Staging } from './staging-request.ts';
-import { ATTACH_TIMEOUT } from './waiting-filler.ts';
 
 const HOLD = { kind: 'Hold' } as const;
 /** The other Pod must not go before this one exists, but no hand-over waits longer for that. */
@@ -41,8 +40,11 @@ export async function holdDisk(action: StagingAction, staging: Staging, signal: 
   if (action.kind === 'RecordResult' && action.result.kind === 'Failed') return holder?.pod.giveWay();
   if (node === undefined || isUnused) return;
   const place = `${staged.metadata.name} ${node}`;
-  if (holder?.kind === 'Holder' && holder.place === place) return holder.pod.keepFor(HOLD_WAIT);
-  holder?.pod.giveWay();
+  const isInPlace = holder?.kind === 'Holder' && holder.place === place;
+  if (!isInPlace) holder?.pod.giveWay();
+  // The other Pod must get the disk first: some drivers allow only one mount, and an attachment may take minutes.
+  if (action.kind === 'AwaitStart') return;
+  if (isInPlace) return holder.pod.keepFor(HOLD_WAIT);
   const volume = await volumeOfClaim(staged, region, signal);
   if (volume === undefined || (await waitWith(volume, HOLD, staging, signal)) === undefined) return;
   const access = await moverAccess(mover, region, staging.volumes, signal);
@@ -57,7 +59,7 @@ export async function holdDisk(action: StagingAction, staging: Staging, signal: 
   const request = { name, marks, scheduling, volume: alias, waiting: access.settings.waiting };
   const created = Promise.withResolvers<void>();
   const duty: Duty = {
-    startTimeout: ATTACH_TIMEOUT,
+    startTimeout: HOLD_WAIT,
     start: (starting) =>
       createAlias(volume, { region, name, marks, staged }, mover.clock, starting)
         .then(() => startWithTask(access, request, NO_TASK, starting))

@@ -168,7 +168,7 @@ async function refresh(
   return admitted(access, demand, signal, () =>
     orRefusal(async () => {
       const since = mover.clock.tick();
-      for (let failures = 0; ;) {
+      for (let failures = 0, backoff = 0; ;) {
         const state = await withStagingLock(staging, signal, () => advance(staging, signal));
         if (state.kind === 'filled') {
           const evidence = evidenceOf(state.staged, mover.clock.now());
@@ -177,14 +177,12 @@ async function refresh(
         if (state.kind === 'failed' && (state.isDamaged === true || (failures += 1) >= ATTEMPTS))
           return state.message;
         const age = between(since, mover.clock.tick());
+        const isQueued = state.kind === 'waiting' && state.isQueued;
+        backoff = isQueued ? Math.min(seconds(1) + 1.5 * backoff, PAUSE_DURING_START) : 0;
         if (state.kind === 'waiting' && state.awaitedPod !== undefined) {
           const limit = state.isProgressing === true ? REPORT_EVERY : PAUSE_DURING_START;
           await watch.pause(state.awaitedPod, { age, limit }, signal);
-        } else {
-          const isQueued = state.kind === 'waiting' && state.isQueued;
-          const backoff = isQueued ? Math.min(seconds(1) + age / 2, PAUSE_DURING_START) : 0;
-          await mover.clock.sleep(millis(Math.max(pauseAfter(age), backoff)), signal);
-        }
+        } else await mover.clock.sleep(millis(Math.max(pauseAfter(age), backoff)), signal);
       }
     }),
   ).finally(() => watch.close());

@@ -51,7 +51,14 @@ import { asDevice, createAlias } from '../source-volumes.ts';
 import { deviceClaim } from './staged-device.ts';
 import { goalOf, stagedClaims, stagingKey, stagingSelector } from './staging.ts';
 import type { Staging } from './staging-request.ts';
-import { besideReplaced, isUntied, mayGetNode, stagedRelatives, surroundingsOf } from './volume-reach.ts';
+import {
+  besideReplaced,
+  besideSiblings,
+  isUntied,
+  mayGetNode,
+  stagedRelatives,
+  surroundingsOf,
+} from './volume-reach.ts';
 import { startFillTask, waitAfterFill } from './waiting-filler.ts';
 
 export const seedName = (staged: KubeObject): string => `${staged.metadata.name}-seed`;
@@ -85,7 +92,7 @@ export async function startFill(
   if (hasVolume(staged) || isUntied(staged)) {
     const workload = workloadIn(point, claim);
     const nodes = workload.constraints.length > 1 ? await listOf(region, NODES, {}, signal) : [];
-    return launch(action, constraintsOn(workload, nodes), access, staging, signal);
+    return launch(action, besideSiblings(constraintsOn(workload, nodes), staging), access, staging, signal);
   }
   // One at a time, so that each volume can be placed relative to the earlier ones.
   const key = `placement ${region.name} ${selectorOf(creator, 'staging')}`;

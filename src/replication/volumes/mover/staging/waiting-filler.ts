@@ -28,7 +28,7 @@ import { goalOf } from './staging.ts';
 import type { Staging } from './staging-request.ts';
 
 /** Long enough to attach a cloud disk. */
-export const ATTACH_TIMEOUT = seconds(60);
+const ATTACH_TIMEOUT = seconds(60);
 /** The staging lock is held meanwhile. */
 const ANSWER_WAIT = seconds(1);
 
