@@ -13,7 +13,7 @@
  */
 
 import { sumOf } from '../../domain/base/quantity.ts';
-import { between, millis, type Tick } from '../../domain/base/time.ts';
+import { between, type Millis, millis, type Tick } from '../../domain/base/time.ts';
 import {
   BACKUP_LIMITS,
   bytesToReplay,
@@ -83,7 +83,7 @@ export function releaseLogs(kept: KeptBackups | undefined, isUnused = (_key: str
     if (isUnused(key) && kept?.byMember.delete(key)) void log?.release();
 }
 
-export type OnlineDeps = CaptureDeps & { readonly kept?: KeptBackups | undefined };
+export type OnlineDeps = CaptureDeps & { readonly kept?: KeptBackups | undefined; readonly rpo?: Millis };
 
 const OLD_MOVER = 'the mover image cannot lock SQLite files. Upgrade the chart in the source region';
 
@@ -138,7 +138,9 @@ export class OnlineBackups {
     const watch = typeof hold === 'string' ? undefined : hold;
     const size = sumOf([...bases.values()], (base) => base?.bytes ?? 0);
     const age = between(kept.origin.at, this.#deps.clock.tick());
-    const bytes = bytesToReplay({ ...kept.origin, age, bytes: size }, parseLogMark(watch?.lines ?? []));
+    const took = sumOf([...bases.values()], (base) => base?.millis ?? base?.fullRead?.millis ?? 0);
+    const reused = { ...kept.origin, age, bytes: size, took, rpo: this.#deps.rpo ?? Infinity };
+    const bytes = bytesToReplay(reused, parseLogMark(watch?.lines ?? []));
     const parts = backup.member.database.claims.map(
       (claim) => [claim, basePart(claim, [kept], { base: bases.get(claim), bytes })] as const,
     );

@@ -266,5 +266,6 @@ async function planDatabases(
   const own = all?.byScenario.getOrInsert(scenario, { process: all.process, byMember: new Map() });
   const kept = keepsLogs(request.spec) ? own : undefined;
   if (kept === undefined) releaseLogs(own);
-  return new DatabaseCapture(databases, copies, { cluster: regions.source, clock, kept }, previous);
+  const deps = { cluster: regions.source, clock, kept, rpo: rpoOf(request.spec) };
+  return new DatabaseCapture(databases, copies, deps, previous);
 }

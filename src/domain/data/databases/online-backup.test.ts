@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { minutes } from '../../base/time.ts';
+import { minutes, seconds } from '../../base/time.ts';
 import { bytesToReplay, parseLogMark } from './online-backup.ts';
 
 const MIB = 2 ** 20;
@@ -13,7 +13,23 @@ test.each([
   ['an earlier position', 'log a 0', 0, 1000, undefined],
   ['no answer', 'log a', 0, 1000, undefined],
 ])('the log to replay on a base after %s', (_title, line, age, size, expected) => {
-  const base = { mark: { id: 'a', bytes: 10 * MIB }, age: minutes(age), bytes: size * MIB };
+  const base = {
+    mark: { id: 'a', bytes: 10 * MIB },
+    age: minutes(age),
+    took: seconds(40),
+    rpo: minutes(5),
+    bytes: size * MIB,
+  };
 
   expect(bytesToReplay(base, parseLogMark(['notice', line]))).toBe(expected);
+});
+
+test('a base that is too slow for the RPO serves for eight hours', () => {
+  const mark = { id: 'a', bytes: 0 };
+  const base = { mark, bytes: MIB, took: seconds(40), rpo: seconds(15) };
+
+  expect([7, 8].map((hours) => bytesToReplay({ ...base, age: minutes(60 * hours) }, mark))).toEqual([
+    0,
+    undefined,
+  ]);
 });

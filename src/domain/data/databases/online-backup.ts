@@ -1,7 +1,7 @@
 /** Translates between a database's container, its script `backup` and the mover. Pure. */
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { DatabaseProfile } from '../../../api/v1alpha1/dr-scenario-databases.ts';
-import { type Millis, minutes, rpoOf } from '../../base/time.ts';
+import { minutes, rpoOf } from '../../base/time.ts';
 import { volumePath } from '../../objects/point-format/copy-records.ts';
 import type { ResticCopy } from '../../objects/point-format/point.ts';
 import type { OverlayOperation } from '../mover/task.ts';
@@ -53,15 +53,17 @@ export function parseLogMark(lines: readonly string[]): LogMark | undefined {
 /** The script stops keeping a log that no copy has needed for 20 minutes. */
 export const keepsLogs = (spec: Pick<DRScenarioSpec, 'objectives'>): boolean => rpoOf(spec) <= minutes(20);
 
-const MAX_BASE_AGE = minutes(60);
+/** A slow base endangers the RPO, so it is renewed only for the daily read of all files, and within `BACKUP_LIMITS`. */
+const MAX_BASE_AGE = { fast: minutes(60), slow: minutes(8 * 60) };
 const SMALL_LOG_BYTES = 64 * 2 ** 20;
 
 /** Each refresh compares the whole log and a recovery replays it, so it must stay small beside the data. */
 export function bytesToReplay(
-  base: { readonly mark: LogMark; readonly age: Millis; readonly bytes: number },
+  base: { readonly mark: LogMark } & Readonly<Record<'age' | 'bytes' | 'took' | 'rpo', number>>,
   now: LogMark | undefined,
 ): number | undefined {
-  if (now?.id !== base.mark.id || base.age >= MAX_BASE_AGE) return undefined;
+  const maxAge = base.took > base.rpo / 2 ? MAX_BASE_AGE.slow : MAX_BASE_AGE.fast;
+  if (now?.id !== base.mark.id || base.age >= maxAge) return undefined;
   const bytes = now.bytes - base.mark.bytes;
   return bytes >= 0 && bytes <= Math.max(SMALL_LOG_BYTES, base.bytes / 4) ? bytes : undefined;
 }

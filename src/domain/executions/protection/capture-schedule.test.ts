@@ -88,6 +88,16 @@ describe('nextCapture', () => {
     expect(pauseAt(240, seconds(0))).toBe(110);
   });
 
+  it('follows one slow capture at once if the RPO requires it, but pauses after a second', () => {
+    const [took, fast] = [seconds(60), Array.from({ length: 12 }, () => seconds(3))];
+    const slow = { rpo: seconds(15), last: attempt(tick(0), took), now: tick(took) };
+    const pauseAfter = (durations: readonly Millis[]) => plan(history({ ...slow, durations })).delay;
+
+    expect(pauseAfter([...fast, took])).toBe(seconds(3));
+    expect(pauseAfter([took, ...fast, took])).toBe(took);
+    expect(pauseAfter([seconds(3), took])).toBe(took);
+  });
+
   it('gives the reason', () => {
     expect(plan(history({})).because).toBe('the RPO of 5m holds with time for one retry');
     expect(plan(history({ consecutiveFailures: 3 })).because).toBe('the last 3 runs failed');

@@ -57,8 +57,7 @@ export interface NextCapture {
 
 /**
  * Returns when the next capture is due. If the RPO is too short for the measured durations, each pause is still as long
- * as the work before it, and {@link rpoState} reports the breach. The pause depends only on the last attempt, so one
- * slow capture delays only the next.
+ * as the work before it, and {@link rpoState} reports the breach. One slow capture delays at most the next.
  */
 export function nextCapture(history: CaptureHistory): NextCapture {
   const { last, now, consecutiveFailures, spread, isExpected } = history;
@@ -80,7 +79,7 @@ export function nextCapture(history: CaptureHistory): NextCapture {
   const jitter = Math.max(SPREAD * interval, Math.min(last.waited ?? 0, CROWDED_SPREAD * interval));
   const holding = waitFor(interval - jitter * spread, between(last.startedAt, now));
   const affordable = history.rpo * (1 - MARGIN) - last.took - expectedDuration(history, last.took);
-  const least = pauseAfter(last.took, history.snapshotWait);
+  const least = pauseAfter(unlessOutlier(last.took, history), history.snapshotWait);
   const resting = waitFor(Math.min(rest, Math.max(least, affordable)), sinceEnd);
   const early = captureAfterChange(history, rested);
   if (early !== undefined && early.delay < Math.max(holding, resting)) return early;
@@ -201,6 +200,12 @@ function expectedDuration({ rpo, durations, longestCopy = millis(0) }: CaptureHi
 
 /** At most half of the time is spent working. If the RPO requires it, the wait for snapshots counts as a pause. */
 const pauseAfter = (took: Millis, snapshotWait = 0): number => Math.max(MIN_PAUSE, took - 2 * snapshotWait);
+
+/** After a rare slow capture, such as a database's new base, a pause of its length would only prolong the breach. */
+function unlessOutlier(took: Millis, { durations }: CaptureHistory): Millis {
+  const isSampled = durations.length > STEADY_AFTER && durations.at(-1) === took;
+  return isSampled ? millis(Math.min(took, Math.max(...durations.slice(0, -1)))) : took;
+}
 
 /** An initial copy can take hours, and its point is already that old, so the next capture must not wait as long. */
 const pauseAfterAttempt = ({ took, isInitialCopy }: Attempt): number =>
