@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { anObject } from '../../../../test/support/objects.ts';
 import { arrayAt, at } from '../../../api/fields.ts';
-import { moverPod, type PodRequest, podState, seLinuxLevelOf } from './pod.ts';
+import { lacksRoom, moverPod, type PodRequest, podState, seLinuxLevelOf } from './pod.ts';
 import { parseSettings } from './settings.ts';
 import { placementBeside } from './waiting.ts';
 
@@ -72,16 +72,16 @@ test('the SELinux level is that of the container with the PVC, else of its Pod, 
   expect(podFor({}, 'db')).toMatchObject({ spec: withLevel('s0:c0.c1023') });
 });
 
+const pending = (message: string) => ({ conditions: [{ type: 'PodScheduled', status: 'False', message }] });
+
 test.each([
-  ['OutOfcpu', true],
-  ['Evicted', false],
-])('a Pod that the kubelet ends with %s names the room that it needs: %s', (reason, isNamed) => {
-  const status = { phase: 'Failed', reason, message: 'Pod was rejected' };
-
-  const state = podState(anObject('Pod', 'antipode-data/copy', { status }));
-
-  expect(state).toMatchObject({ kind: 'ended', result: { reason: 'Interrupted' } });
-  expect(String(at(state, 'result', 'detail')).includes('100m')).toBe(isNamed);
+  [{ phase: 'Failed', reason: 'OutOfcpu' }, true],
+  [{ phase: 'Failed', reason: 'OutOfpods' }, false],
+  [{ phase: 'Failed', reason: 'Evicted' }, false],
+  [pending('0/2 nodes are available: 1 Insufficient memory, 1 node(s) were unschedulable'), true],
+  [pending('0/2 nodes are available: 2 node(s) were unschedulable'), false],
+])('a Pod with the status %j might start without its requests: %s', (status, expected) => {
+  expect(lacksRoom(anObject('Pod', 'antipode-data/copy', { status }))).toBe(expected);
 });
 
 test.each([

@@ -78,6 +78,8 @@ export interface PodRequest {
   readonly moreClaims?: readonly string[];
   /** Makes it a Pod that takes successive tasks. */
   readonly waiting?: MoverSettings['waiting'];
+  /** It requests no CPU or memory, so it fits on a full node. It then gets only idle CPU time, and is evicted first. */
+  readonly isUnreserved?: true;
   readonly seed?: string | undefined;
   /** How the container gets those PVCs. With `None`, the kubelet neither mounts nor formats them. Default: Mount. */
   readonly use?: 'Mount' | 'Device' | 'None';
@@ -95,7 +97,11 @@ export interface PodRequest {
 }
 
 const REQUESTS = { cpu: '100m', memory: '128Mi' } as const;
-const MAKE_ROOM = `make room on the node for a Pod that requests ${REQUESTS.cpu} of CPU and ${REQUESTS.memory} of memory`;
+
+/** The kubelet rejects a Pod that names a full node, and the scheduler leaves any other pending. */
+export const lacksRoom = (pod: KubeObject): boolean =>
+  /^OutOf(cpu|memory)$/.test(textAt(pod, 'status', 'reason') ?? '') ||
+  /Insufficient (cpu|memory)/.test(conditionOf(pod, 'PodScheduled')?.message ?? '');
 
 export function moverPod(request: PodRequest, settings: MoverSettings, taskSecret: string): KubeObject {
   const { name, marks, volume, seed, hostname, use = 'Mount', trackingAudience: audience } = request;
@@ -145,6 +151,7 @@ export function moverPod(request: PodRequest, settings: MoverSettings, taskSecre
     resources: {
       requests: {
         ...(waiting === undefined ? REQUESTS : { cpu: '10m', memory: '64Mi' }),
+        ...(request.isUnreserved && { cpu: '0', memory: '0' }),
         ...(ephemeralStorage !== undefined && { 'ephemeral-storage': ephemeralStorage }),
       },
       limits: { memory: forAllTasks(settings.memory) },
@@ -278,10 +285,7 @@ export function podState(pod: KubeObject): PodState {
   if (exitReason !== undefined || phase === 'Succeeded' || phase === 'Failed') {
     const message = state('terminated', 'message');
     const detail = textAt(pod, 'status', 'message') ?? message ?? 'the Pod was killed';
-    // The kubelet rejects a Pod that names a full node with a reason such as OutOfcpu.
-    const advice = textAt(pod, 'status', 'reason')?.startsWith('OutOf') ? `; ${MAKE_ROOM}` : '';
-    const result =
-      moverResult.safeParse(parseJson(message ?? '')).data ?? failure('Interrupted', `${detail}${advice}`);
+    const result = moverResult.safeParse(parseJson(message ?? '')).data ?? failure('Interrupted', detail);
     return { kind: 'ended', result, taskId: numberAt(parseJson(message ?? ''), 'taskId') };
   }
   if (phase === 'Running') return { kind: 'running' };
@@ -334,7 +338,7 @@ const EXPLANATIONS: Readonly<Record<FailureReason, readonly [cause: string, fix:
   OutOfMemory: ['the mover ran out of memory', 'Raise the chart value mover.memory in the region'],
   NotStarted: [
     'the mover Pod did not start',
-    `If its volume's node is full, ${MAKE_ROOM}. Otherwise see kubectl -n ${MOVER_NAMESPACE} get events in the region`,
+    `If its volume's node is full, make room on the node for a Pod that requests ${REQUESTS.cpu} of CPU and ${REQUESTS.memory} of memory. Otherwise see kubectl -n ${MOVER_NAMESPACE} get events in the region`,
   ],
   RcloneFailed: ['rclone failed', 'Check both buckets and their credentials'],
   BucketPromoted: [

@@ -5,14 +5,16 @@ import { memoryCluster } from '../../../../test/support/memory-cluster.ts';
 import { anObject } from '../../../../test/support/objects.ts';
 import { partialCluster } from '../../../../test/support/region.ts';
 import { silent } from '../../../../test/support/silent-log.ts';
+import { arrayAt, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { millis, seconds } from '../../../domain/base/time.ts';
 import type { MoverDemand } from '../../../domain/data/mover/admission.ts';
+import { parseSettings } from '../../../domain/data/mover/settings.ts';
 import type { Cluster, Informer } from '../../../system/kube/cluster.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
 import { createSlots } from '../../../system/runtime/slots.ts';
 import type { MoverAccess } from './access.ts';
-import { admitted, PodWatch } from './pods.ts';
+import { admitted, type MoverJob, PodWatch, runPod } from './pods.ts';
 
 const { signal } = new AbortController();
 const apiVersion = 'storage.k8s.io/v1';
@@ -101,6 +103,44 @@ test('all work starts however scarce the region is, and urgent work at once', as
     { numRuns: 30 },
   );
 });
+
+test.each([
+  [true, ['100m', '0']],
+  [false, ['100m']],
+])(
+  'on a full node, a copy of an own volume (%s) is tried once more without requests',
+  async (isSourceReadOnly, cpus) => {
+    const [clock, requested] = [manualClock(), [] as unknown[]];
+    const kinds = { '': ['Pod', 'Secret', 'PersistentVolumeClaim'] };
+    const { cluster } = memoryCluster('eu-west', kinds, (key, { objects, setStatus }) => {
+      const [container] = arrayAt(objects.get(key), 'spec', 'containers');
+      if (container === undefined) return;
+      requested.push(textAt(container, 'resources', 'requests', 'cpu'));
+      setStatus(key, { phase: 'Failed', reason: 'OutOfcpu' });
+    });
+    const settings = parseSettings({
+      ...anObject('ConfigMap', 'antipode-data/mover'),
+      data: { image: 'antipode' },
+    });
+    const region = {
+      ...cluster,
+      informer: () => ({ get: () => undefined, position: () => undefined, isWatching: () => false }),
+    };
+    const access = {
+      region,
+      settings,
+      mover: { clock, random: () => requested.length / 10 },
+    } as unknown as MoverAccess;
+    const pod = { name: 'copy', marks: {}, volume: { claim: 'data', readOnly: true, isSourceReadOnly } };
+    const job = { pod, connection: {}, timeout: seconds(60) } as unknown as MoverJob;
+
+    const result = runPod(access, job, {}, signal);
+    await clock.advance(seconds(5));
+
+    expect(await result).toMatchObject({ reason: 'Interrupted' });
+    expect(requested).toEqual(cpus);
+  },
+);
 
 const PODS = { group: '', version: 'v1', resource: 'pods', kind: 'Pod', namespaced: true, verbs: ['watch'] };
 const aPod = (status: object, metadata = {}) =>

@@ -13,7 +13,13 @@ import {
   seconds,
 } from '../../../domain/base/time.ts';
 import { type MoverDemand, sharesOf } from '../../../domain/data/mover/admission.ts';
-import { MOVER_CONTAINER, moverPod, type PodRequest, podState } from '../../../domain/data/mover/pod.ts';
+import {
+  lacksRoom,
+  MOVER_CONTAINER,
+  moverPod,
+  type PodRequest,
+  podState,
+} from '../../../domain/data/mover/pod.ts';
 import { useOf } from '../../../domain/data/mover/repository-use.ts';
 import {
   failure,
@@ -28,7 +34,7 @@ import { snapshotTimeoutOf } from '../../../domain/data/volumes/snapshots.ts';
 import { MOVER_NAMESPACE } from '../../../domain/objects/own-names.ts';
 import type { Cluster, Informer, ResourceType } from '../../../system/kube/cluster.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
-import { getOne, typeOf } from '../../../system/kube/requests.ts';
+import { getOne, removeOne, typeOf } from '../../../system/kube/requests.ts';
 import { PODS, PVCS } from '../../../system/kube/resource-types.ts';
 import {
   DeadlineExceededError,
@@ -245,7 +251,7 @@ export function publishProgress(
 export const REPORT_EVERY = seconds(3);
 
 export interface Watching {
-  readonly reporting?: Reporting;
+  readonly reporting?: Reporting | undefined;
   /** While the storage is filling the Pod's volume, for up to `limit`, the timeout for its start does not run. */
   readonly filling?:
     | { readonly limit: Millis; isInProgress(signal: AbortSignal): Promise<boolean> }
@@ -278,6 +284,8 @@ export async function runPod(
       if (run === undefined || run.kind === 'PodTerminating')
         return failure('Interrupted', 'the Pod was deleted');
       seen = run.pod;
+      // The application's own volume may be on no other node.
+      if (lacksRoom(seen) && job.pod.volume?.isSourceReadOnly && !job.pod.isUnreserved) break;
       const isOverdue = run.kind === 'PodOverdue';
       if (run.kind !== 'PodEnded' && !isOverdue && between(checkedAt, clock.tick()) < REPORT_EVERY) continue;
       checkedAt = clock.tick();
@@ -296,6 +304,10 @@ export async function runPod(
     watch.close();
     if (reporting !== undefined) mover.transfers.end(reporting.scenario, reporting.transfer);
   }
+  // A Pod that has never run is gone at once.
+  await removeOne(region, seen, signal);
+  const unreserved = { ...job, pod: { ...job.pod, isUnreserved: true as const } };
+  return runPod(access, unreserved, { reporting, guard, filling }, signal);
 }
 
 /** The limits of a job that no application waits for. */
