@@ -112,11 +112,11 @@ test.each([
   async (isSourceReadOnly, cpus) => {
     const [clock, requested] = [manualClock(), [] as unknown[]];
     const kinds = { '': ['Pod', 'Secret', 'PersistentVolumeClaim'] };
-    const { cluster } = memoryCluster('eu-west', kinds, (key, { objects, setStatus }) => {
-      const [container] = arrayAt(objects.get(key), 'spec', 'containers');
+    const { cluster } = memoryCluster('eu-west', kinds, (key, state) => {
+      const [container] = arrayAt(state.objects.get(key), 'spec', 'containers');
       if (container === undefined) return;
       requested.push(textAt(container, 'resources', 'requests', 'cpu'));
-      setStatus(key, { phase: 'Failed', reason: 'OutOfcpu' });
+      state.setStatus(key, { phase: 'Failed', reason: 'OutOfcpu' });
     });
     const settings = parseSettings({
       ...anObject('ConfigMap', 'antipode-data/mover'),
@@ -210,7 +210,7 @@ test('each Pod has one watch, which ends with the next Pod or on close', async (
   for (const pod of [pending, running, aPod({}, { uid: '2' })]) await lengthOfPause(pod);
   expect(watches.map(({ stopped }) => stopped.aborted)).toEqual([true, false]);
 
-  watch.close();
+  watch[Symbol.dispose]();
 
   expect(watches[1]?.stopped.aborted).toBe(true);
 });

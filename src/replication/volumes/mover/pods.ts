@@ -42,6 +42,7 @@ import {
   waitAtMost,
   withinDeadline,
 } from '../../../system/runtime/deadline.ts';
+import { deferred } from '../../../system/runtime/disposal.ts';
 import type { ScenarioName } from '../../scenario.ts';
 import { storageClassNamed } from '../persistent-volumes.ts';
 import { capacityOf, lastCapacityOf } from '../region-capacity.ts';
@@ -70,7 +71,7 @@ interface Watch {
   readonly stop: AbortController;
 }
 
-/** Watches the Pod of its latest pause, until `close`. */
+/** Watches the Pod of its latest pause, until it is disposed of. */
 export class PodWatch {
   readonly #region: Cluster;
   readonly #clock: Clock;
@@ -107,22 +108,19 @@ export class PodWatch {
       };
       this.#onChange();
     });
-    try {
-      await waitAtMost(this.#clock, poll, changed, signal);
-      if (informer.isWatching()) await waitAtMost(this.#clock, millis(limit - poll), changed, signal);
-    } finally {
-      this.#onChange = undefined;
-    }
+    using _ = deferred(() => (this.#onChange = undefined));
+    await waitAtMost(this.#clock, poll, changed, signal);
+    if (informer.isWatching()) await waitAtMost(this.#clock, millis(limit - poll), changed, signal);
   }
 
-  close(): void {
+  [Symbol.dispose](): void {
     this.#watch?.stop.abort(FINISHED);
     this.#watch = undefined;
   }
 
   #informerFor({ metadata: { name, uid } }: KubeObject, type: ResourceType): Informer {
     if (this.#watch !== undefined && this.#watch.uid === uid) return this.#watch.informer;
-    this.close();
+    this[Symbol.dispose]();
     const stop = new AbortController();
     const onChange = (): void => this.#onChange?.();
     const only = { namespace: MOVER_NAMESPACE, fieldSelector: `metadata.name=${name}` };
@@ -203,34 +201,26 @@ export async function startWithTask(
 
 const LOG_DEADLINE = seconds(2);
 
-/** The last progress line of a running Pod. A kubelet that cannot be asked only costs the figures. */
-async function progressOf(pod: KubeObject, region: Cluster, clock: Clock, signal: AbortSignal) {
-  const path = `/api/v1/namespaces/${MOVER_NAMESPACE}/pods/${pod.metadata.name}/log?container=${MOVER_CONTAINER}&tailLines=1`;
-  try {
-    const line = await withinDeadline(clock, LOG_DEADLINE, signal, (bounded) =>
-      region.raw(path, bounded, { attempts: 1 }),
-    );
-    return moverProgress.safeParse(parseJson(line)).data;
-  } catch (error) {
-    if (signal.aborted || !(error instanceof KubeError || error instanceof DeadlineExceededError))
-      throw error;
-    return undefined;
-  }
-}
-
 export interface Reporting {
   readonly scenario: ScenarioName;
   readonly transfer: TransferId;
 }
 
-/** Publishes the progress of a running Pod. */
+/** Publishes the last progress line of a running Pod. A kubelet that cannot be asked only costs the figures. */
 export async function reportProgress(
   pod: KubeObject,
   { mover, region }: { readonly mover: MoverDeps; readonly region: Cluster },
   reporting: Reporting,
   signal: AbortSignal,
 ): Promise<Transfer> {
-  return publishProgress(await progressOf(pod, region, mover.clock, signal), mover, reporting);
+  const path = `/api/v1/namespaces/${MOVER_NAMESPACE}/pods/${pod.metadata.name}/log?container=${MOVER_CONTAINER}&tailLines=1`;
+  const read = (bounded: AbortSignal) => region.raw(path, bounded, { attempts: 1 });
+  const line = await withinDeadline(mover.clock, LOG_DEADLINE, signal, read).catch((error: unknown) => {
+    if (signal.aborted || !(error instanceof KubeError || error instanceof DeadlineExceededError))
+      throw error;
+    return '';
+  });
+  return publishProgress(moverProgress.safeParse(parseJson(line)).data, mover, reporting);
 }
 
 export function publishProgress(
@@ -251,7 +241,7 @@ export function publishProgress(
 export const REPORT_EVERY = seconds(3);
 
 export interface Watching {
-  readonly reporting?: Reporting | undefined;
+  readonly reporting?: Reporting;
   /** While the storage is filling the Pod's volume, for up to `limit`, the timeout for its start does not run. */
   readonly filling?:
     | { readonly limit: Millis; isInProgress(signal: AbortSignal): Promise<boolean> }
@@ -264,50 +254,43 @@ export interface Watching {
 export async function runPod(
   access: MoverAccess,
   job: MoverJob,
-  { reporting, guard, filling }: Watching,
+  watching: Watching,
   signal: AbortSignal,
 ): Promise<MoverResult> {
-  const { mover, region } = access;
-  const { clock } = mover;
+  const [{ mover, region }, { clock }, { reporting, guard, filling }] = [access, access.mover, watching];
   let seen = await startPod(access, job, signal);
-  const watch = new PodWatch(region, clock);
+  using watch = new PodWatch(region, clock);
+  using _ = deferred(() => reporting && mover.transfers.end(reporting.scenario, reporting.transfer));
   const since = clock.tick();
-  let checkedAt = since;
-  let startTimeout = job.timeout;
-  try {
-    for (;;) {
-      const age = between(since, clock.tick());
-      const untilCheck = REPORT_EVERY - between(checkedAt, clock.tick());
-      await watch.pause(seen, { age, limit: millis(Math.max(untilCheck, pauseAfter(age))) }, signal);
-      const pod = await getOne(region, PODS, seen.metadata, signal);
-      const run = pod && (await followPod(pod, { region, clock, startTimeout, hasTask: true }, signal));
-      if (run === undefined || run.kind === 'PodTerminating')
-        return failure('Interrupted', 'the Pod was deleted');
-      seen = run.pod;
-      // The application's own volume may be on no other node.
-      if (lacksRoom(seen) && job.pod.volume?.isSourceReadOnly && !job.pod.isUnreserved) break;
-      const isOverdue = run.kind === 'PodOverdue';
-      if (run.kind !== 'PodEnded' && !isOverdue && between(checkedAt, clock.tick()) < REPORT_EVERY) continue;
-      checkedAt = clock.tick();
-      const isStarting = isOverdue || run.kind === 'PodStarting';
-      if (isStarting && filling && age < filling.limit && (await filling.isInProgress(signal))) {
-        startTimeout = millis(run.age + job.timeout);
-        if (reporting !== undefined) mover.transfers.report(reporting.scenario, reporting.transfer);
-      } else if (isOverdue) return await notStarted(run, region, signal);
-      const objection = await guard?.(signal);
-      if (objection !== undefined) return failure('Interrupted', objection);
-      if (run.kind === 'PodEnded') return run.result;
-      if (run.kind === 'PodRunning' && reporting !== undefined)
-        await reportProgress(run.pod, access, reporting, signal);
+  let [checkedAt, startTimeout] = [since, job.timeout];
+  for (;;) {
+    const age = between(since, clock.tick());
+    const untilCheck = REPORT_EVERY - between(checkedAt, clock.tick());
+    await watch.pause(seen, { age, limit: millis(Math.max(untilCheck, pauseAfter(age))) }, signal);
+    const pod = await getOne(region, PODS, seen.metadata, signal);
+    const run = pod && (await followPod(pod, { region, clock, startTimeout, hasTask: true }, signal));
+    if (run === undefined || run.kind === 'PodTerminating')
+      return failure('Interrupted', 'the Pod was deleted');
+    seen = run.pod;
+    // The application's own volume may be on no other node. A Pod that has never run is deleted at once.
+    if (lacksRoom(seen) && job.pod.volume?.isSourceReadOnly && !job.pod.isUnreserved) {
+      await removeOne(region, seen, signal);
+      return await runPod(access, { ...job, pod: { ...job.pod, isUnreserved: true } }, watching, signal);
     }
-  } finally {
-    watch.close();
-    if (reporting !== undefined) mover.transfers.end(reporting.scenario, reporting.transfer);
+    const isOverdue = run.kind === 'PodOverdue';
+    if (run.kind !== 'PodEnded' && !isOverdue && between(checkedAt, clock.tick()) < REPORT_EVERY) continue;
+    checkedAt = clock.tick();
+    const isStarting = isOverdue || run.kind === 'PodStarting';
+    if (isStarting && filling && age < filling.limit && (await filling.isInProgress(signal))) {
+      startTimeout = millis(run.age + job.timeout);
+      if (reporting !== undefined) mover.transfers.report(reporting.scenario, reporting.transfer);
+    } else if (isOverdue) return await notStarted(run, region, signal);
+    const objection = await guard?.(signal);
+    if (objection !== undefined) return failure('Interrupted', objection);
+    if (run.kind === 'PodEnded') return run.result;
+    if (run.kind === 'PodRunning' && reporting !== undefined)
+      await reportProgress(run.pod, access, reporting, signal);
   }
-  // A Pod that has never run is gone at once.
-  await removeOne(region, seen, signal);
-  const unreserved = { ...job, pod: { ...job.pod, isUnreserved: true as const } };
-  return runPod(access, unreserved, { reporting, guard, filling }, signal);
 }
 
 /** The limits of a job that no application waits for. */

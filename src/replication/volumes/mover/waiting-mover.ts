@@ -24,7 +24,6 @@ import type { Attachment } from '../../../system/kube/cluster.ts';
 import { getOne } from '../../../system/kube/requests.ts';
 import { PODS } from '../../../system/kube/resource-types.ts';
 import { FINISHED, linkAbort, onAbort, withinDeadline } from '../../../system/runtime/deadline.ts';
-import { deferred } from '../../../system/runtime/disposal.ts';
 import { describeError } from '../../../system/runtime/log.ts';
 import { CSI_DRIVER } from '../kinds.ts';
 import { capacityOf } from '../region-capacity.ts';
@@ -171,9 +170,8 @@ export class WaitingMover implements WaitingPod {
   /** It returns at the first obstacle, which a Pod with the usual priority may not have. */
   async #untilStarted(created: KubeObject): Promise<KubeObject | undefined> {
     const [{ clock }, { signal }] = [this.#access.mover, this.#ending];
-    const [watch, since] = [new PodWatch(this.#access.region, clock), clock.tick()];
-    using _ = deferred(() => watch.close());
-    for (let seen = created; ;) {
+    using watch = new PodWatch(this.#access.region, clock);
+    for (let seen = created, since = clock.tick(); ;) {
       const age = between(since, clock.tick());
       await watch.pause(seen, { age, limit: REPORT_EVERY }, signal);
       const pod = await this.#read(created, signal);

@@ -164,8 +164,8 @@ async function refresh(
     driver: volume && driverOf(volume),
     deadline,
   } as const;
-  const watch = new PodWatch(region, mover.clock);
-  return admitted(access, demand, signal, () =>
+  using watch = new PodWatch(region, mover.clock);
+  return await admitted(access, demand, signal, () =>
     orRefusal(async () => {
       const since = mover.clock.tick();
       for (let failures = 0, backoff = 0; ;) {
@@ -185,7 +185,7 @@ async function refresh(
         } else await mover.clock.sleep(millis(Math.max(pauseAfter(age), backoff)), signal);
       }
     }),
-  ).finally(() => watch.close());
+  );
 }
 
 /** Removes the staging volumes of PVCs that were deleted, excluded, or moved to another method or store. */

@@ -22,43 +22,39 @@ import {
   sliceToReread,
   withAttempt,
 } from '../../../../domain/data/mover/volume-evidence.ts';
+import { drawnTo } from '../../../../domain/data/mover/waiting.ts';
 import { driverProperties } from '../../../../domain/data/volumes/drivers.ts';
 import { podsUsingPvc } from '../../../../domain/data/volumes/pvc-users.ts';
 import {
   constraintsOn,
   firstPodScheduling,
   isMisplaced,
+  isSibling,
   isTiedToNodes,
   nodesReaching,
   onTaintedNodes,
 } from '../../../../domain/data/volumes/scheduling.ts';
 import { snapshotTimeoutOf } from '../../../../domain/data/volumes/snapshots.ts';
 import { namesPvc } from '../../../../domain/data/volumes/surviving-volume.ts';
+import { pvcNameFromKey } from '../../../../domain/data/volumes/unprotected.ts';
 import { HOST_LABEL, isSchedulableNode } from '../../../../domain/objects/nodes.ts';
 import { describeMissingKey, findKey } from '../../../../domain/objects/point-format/recovery-key.ts';
 import { getOne, listOf, patchOne } from '../../../../system/kube/requests.ts';
 import { NODES, PERSISTENT_VOLUMES, PODS } from '../../../../system/kube/resource-types.ts';
 import type { StagingProgress } from '../../../volume-requests.ts';
-import { hasVolume, selectorOf } from '../../kinds.ts';
+import { hasVolume, MOVER_LABEL, selectorOf } from '../../kinds.ts';
 import { isRetained, storageClassNamed, volumeOfClaim } from '../../persistent-volumes.ts';
 import { workloadIn } from '../../place/workloads.ts';
 import { capacityOf } from '../../region-capacity.ts';
 import { type MoverAccess, moverAccess } from '../access.ts';
 import { connectionFor, connectionIfPrompt } from '../credentials.ts';
-import { moverMarks } from '../marks.ts';
+import { moverId, moverMarks } from '../marks.ts';
 import { bandwidthShare, type MoverJob } from '../pods.ts';
 import { asDevice, createAlias } from '../source-volumes.ts';
 import { deviceClaim } from './staged-device.ts';
 import { goalOf, stagedClaims, stagingKey, stagingSelector } from './staging.ts';
 import type { Staging } from './staging-request.ts';
-import {
-  besideReplaced,
-  besideSiblings,
-  isUntied,
-  mayGetNode,
-  stagedRelatives,
-  surroundingsOf,
-} from './volume-reach.ts';
+import { besideReplaced, isUntied, mayGetNode, stagedRelatives, surroundingsOf } from './volume-reach.ts';
 import { startFillTask, waitAfterFill } from './waiting-filler.ts';
 
 export const seedName = (staged: KubeObject): string => `${staged.metadata.name}-seed`;
@@ -102,6 +98,16 @@ export async function startFill(
     const message = 'waiting for another volume of its workload to be provisioned';
     return { kind: 'waiting', message, isQueued: true };
   });
+}
+
+/** Movers are otherwise spread, so the disks of one Pod would stay attached to different nodes. */
+function besideSiblings(scheduling: Fields, { creator, point, claim }: Staging): Fields {
+  const siblings = workloadIn(point, claim).ties.flatMap((tie) => (isSibling(tie) ? tie.claim : []));
+  const values = (point.manifest.volumes ?? []).flatMap(({ claim: key, restic }) =>
+    restic && siblings.includes(pvcNameFromKey(key)) ? moverId(creator, restic.repository) : [],
+  );
+  const labelSelector = { matchExpressions: [{ key: MOVER_LABEL, operator: 'In', values }] };
+  return values.length === 0 ? scheduling : drawnTo(scheduling, { labelSelector }, 100);
 }
 
 async function launch(

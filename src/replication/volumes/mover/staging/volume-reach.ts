@@ -16,7 +16,6 @@ import { afterUnscheduled, HOLDS_ANNOTATION } from '../../../../domain/data/move
 import { isWaitingPod } from '../../../../domain/data/mover/pod.ts';
 import { isSuccessor, requestedBytes } from '../../../../domain/data/mover/staging-size.ts';
 import { type BusyState, isStagedClaim } from '../../../../domain/data/mover/staging-state.ts';
-import { drawnTo } from '../../../../domain/data/mover/waiting.ts';
 import { isUnschedulable, nodeOf } from '../../../../domain/data/startup/misplaced.ts';
 import { probePod } from '../../../../domain/data/startup/probe.ts';
 import { nodesAllowedBy, waitsForConsumer } from '../../../../domain/data/volumes/provisioning.ts';
@@ -24,7 +23,6 @@ import {
   besideVolume,
   constraintsOn,
   isMisplaced,
-  isSibling,
   isTiedToNodes,
   mustGiveWay,
   nodesReaching,
@@ -95,16 +93,6 @@ export async function isOutOfReach(
   if ((await besideReplaced(staging, signal)) !== undefined && nodesReaching(volume, nodes).length > 0)
     return false;
   return isMisplaced(volume, constraintsOn(workloadIn(point, claim), all), nodes, isAutoscaled);
-}
-
-/** Movers are otherwise spread, so the disks of one Pod would stay attached to different nodes. */
-export function besideSiblings(scheduling: Fields, { creator, point, claim }: Staging): Fields {
-  const siblings = workloadIn(point, claim).ties.flatMap((tie) => (isSibling(tie) ? tie.claim : []));
-  const values = (point.manifest.volumes ?? []).flatMap(({ claim: key, restic }) =>
-    restic && siblings.includes(pvcNameFromKey(key)) ? moverId(creator, restic.repository) : [],
-  );
-  const labelSelector = { matchExpressions: [{ key: MOVER_LABEL, operator: 'In', values }] };
-  return values.length === 0 ? scheduling : drawnTo(scheduling, { labelSelector }, 100);
 }
 
 /** The staging PVCs of the PVCs that these ties name. A successor stands for its predecessor. @throws KubeError */
