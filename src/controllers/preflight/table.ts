@@ -26,7 +26,7 @@ import {
   type Guard,
   inSource,
 } from './checks/guards.ts';
-import { regrantedAccess, undeletablePvcs, unstoppableLeftovers } from './checks/leftovers.ts';
+import { regrantedAccess, undeletablePvcs } from './checks/leftovers.ts';
 import { checkDatabases, deployersOfReverted, newestPointWarnings, refusedPods } from './checks/restore.ts';
 import { checkSourceRegion, missingDependencies } from './checks/source-region.ts';
 import type { Gathered, Inputs } from './inputs.ts';
@@ -108,7 +108,6 @@ const TABLE: Record<string, Row> & Record<CheckedReason, Row> = {
     move: blocks(undeletablePvcs),
     swap: warns(({ pvcs }) => pvcs.flatMap(finalizerFindings)),
   },
-  UnstoppableLeftovers: { ...SKIP, move: blocks(unstoppableLeftovers) },
   RegrantedAccess: { ...SKIP, move: blocks(regrantedAccess) },
   MissingDependencies: { ...SKIP, periodic: warns(missingDependencies) },
   ChangedByRestore: { ...SKIP, periodic: warns(({ dryRun }) => dryRun.changes ?? []) },

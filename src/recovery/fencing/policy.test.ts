@@ -2,8 +2,9 @@ import { expect, it } from 'vitest';
 import { Cel } from '../../../test/simulation/kubernetes/api/cel.ts';
 import { anObject, controlledBy } from '../../../test/support/objects.ts';
 import { arrayAt, fieldsAt, textAt } from '../../api/fields.ts';
+import { FENCE_EXEMPT_LABEL } from '../../api/v1alpha1/dr-scenario-replicators.ts';
 import { belongsTo } from '../../domain/executions/fencing/pod-membership.ts';
-import { fenceBinding, fencePolicy, isIntact, placementIn, sparedIn } from './policy.ts';
+import { fenceBinding, fencePolicy, isIntact, placementIn, sparedIn, strayHold } from './policy.ts';
 
 it.each([
   ['manager', true],
@@ -32,6 +33,28 @@ it.each([
   ).toBe(runs);
   expect(belongsTo(left)(object)).toBe(!runs);
   expect(sparedIn(policy)).toEqual(left.spared);
+});
+
+it.each([
+  ['a held workload', 'cache', {}, false, false],
+  ['another workload', 'web', {}, false, true],
+  ['a dry run', 'cache', {}, true, true],
+  ['a replica that the fence exempts', 'cache', { [FENCE_EXEMPT_LABEL]: 'true' }, false, true],
+])('whether the hold on leftovers admits a Pod of %s', (_, name, labels, dryRun, isAdmitted) => {
+  const side = { region: 'eu-west', namespaces: ['mq'], members: ['Deployment/mq/cache'] };
+  const object = anObject('Pod', 'mq/pod', {
+    metadata: controlledBy(anObject('ReplicaSet', `mq/${name}-5d8f7c9b4`)),
+  });
+
+  const [policy] = strayHold({ namespace: 'dr', name: 'mq' }, side);
+
+  const expression = textAt(arrayAt(policy, 'spec', 'validations')[0], 'expression') ?? '';
+  const input = {
+    object,
+    request: { namespace: 'mq', dryRun },
+    variables: { labels, members: side.members },
+  };
+  expect(new Cel().evaluate(expression, input)).toBe(isAdmitted);
 });
 
 it.each([

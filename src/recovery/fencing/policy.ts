@@ -30,8 +30,11 @@ export const fenceName = (scenario: ScenarioName | string): string =>
   `antipode-gate.${scenarioLabel(scenario)}`;
 
 /** Returns the command that removes the fence without Antipode. */
-export const removalCommand = (scenario: ScenarioName | string): string =>
-  `kubectl delete validatingadmissionpolicy,validatingadmissionpolicybinding ${fenceName(scenario)}`;
+export const removalCommand = (scenario: ScenarioName | string, nameOf = fenceName): string =>
+  `kubectl delete validatingadmissionpolicy,validatingadmissionpolicybinding ${nameOf(scenario)}`;
+
+export const strayHoldName = (scenario: ScenarioName | string): string =>
+  `antipode-leftovers.${scenarioLabel(scenario)}`;
 
 export const placementIn = ({ metadata }: KubeObject): Placement | undefined =>
   placementSchema.safeParse(parseJson(metadata.annotations?.[PLACEMENT_ANNOTATION] ?? '')).data;
@@ -78,6 +81,13 @@ export const creating = (group: string, ...resources: string[]) => ({
   operations: ['CREATE'],
 });
 
+export const matching = (namespaces: readonly string[], resourceRules: readonly object[]) => ({
+  namespaceSelector: {
+    matchExpressions: [{ key: 'kubernetes.io/metadata.name', operator: 'In', values: namespaces }],
+  },
+  resourceRules,
+});
+
 export function fencePolicy(scenario: ScenarioName, placement: Placement, side: FencedSide): KubeObject {
   const isClosed = !isOpenIn(placement, side.region);
   const { spared: controllers = [] } = side;
@@ -97,19 +107,14 @@ export function fencePolicy(scenario: ScenarioName, placement: Placement, side: 
     },
     spec: {
       failurePolicy: 'Fail',
-      matchConstraints: {
-        namespaceSelector: {
-          matchExpressions: [{ key: 'kubernetes.io/metadata.name', operator: 'In', values: side.namespaces }],
-        },
-        resourceRules: [
-          creating('', 'podtemplates'),
-          ...(isClosed ? [creating('', 'pods', 'persistentvolumeclaims'), creating('batch', 'jobs')] : []),
-        ],
-      },
+      matchConstraints: matching(side.namespaces, [
+        creating('', 'podtemplates'),
+        ...(isClosed ? [creating('', 'pods', 'persistentvolumeclaims'), creating('batch', 'jobs')] : []),
+      ]),
       variables: [
         { name: 'members', expression: JSON.stringify(side.members ?? []) },
         ...(spared === '' ? [] : [{ name: 'spared', expression: JSON.stringify(controllers) }]),
-        { name: 'labels', expression: 'object.metadata.?labels.orValue({})' },
+        LABELS,
       ],
       validations: [
         { expression: `${NAME} != '${fenceName(scenario)}'`, message: epochMessage(placement.epoch) },
@@ -117,6 +122,24 @@ export function fencePolicy(scenario: ScenarioName, placement: Placement, side: 
       ],
     },
   };
+}
+
+/** Keeps denying the Pods and Jobs of these members once the fence is open. Their operator would undo any change to them. */
+export function strayHold(scenario: ScenarioName, { namespaces, members }: Side): readonly KubeObject[] {
+  const metadata = { ...metadataOf(scenario), name: strayHoldName(scenario) };
+  const message = `held by Antipode: its workload was not in the recovery point. To start it, run: ${removalCommand(scenario, strayHoldName)}`;
+  const spec = {
+    failurePolicy: 'Fail',
+    matchConstraints: matching(namespaces, [creating('', 'pods'), creating('batch', 'jobs')]),
+    variables: [{ name: 'members', expression: JSON.stringify(members) }, LABELS],
+    validations: [
+      { expression: `request.dryRun || ${IS_EXEMPT} || !(${IS_OWN})`, message, reason: 'Forbidden' },
+    ],
+  };
+  return [
+    { apiVersion: POLICY_API_VERSION, kind: 'ValidatingAdmissionPolicy', metadata, spec },
+    bindingOf(metadata),
+  ];
 }
 
 /** The cluster's own Pods start even if they have a member's name. */
@@ -137,6 +160,7 @@ export const bindingOf = (metadata: KubeObject['metadata']): KubeObject => ({
 
 export const fenceBinding = (scenario: ScenarioName): KubeObject => bindingOf(metadataOf(scenario));
 
+const LABELS = { name: 'labels', expression: 'object.metadata.?labels.orValue({})' };
 const NAME = 'object.metadata.name';
 const isMember = (kind: string, name: string): string =>
   `${kind} + '/' + request.namespace + '/' + ${name} in variables.members`;

@@ -23,7 +23,7 @@ import {
   PVCS,
 } from '../../system/kube/resource-types.ts';
 import { type FenceTarget, isEnforced, readFence } from '../fencing/fence.ts';
-import { bindingOf, creating, POLICY_API_VERSION } from '../fencing/policy.ts';
+import { bindingOf, creating, matching, POLICY_API_VERSION } from '../fencing/policy.ts';
 import { withVolumesRetained } from '../fencing/retain-volumes.ts';
 import { describeTerminating, terminatePods, wakePods } from '../fencing/stop-pods.ts';
 import { type RestoreRecord, recordName, updateRestoreRecord } from './record.ts';
@@ -60,12 +60,7 @@ function holdPolicy(record: RestoreRecord, { namespaces }: Side): readonly KubeO
   ];
   const spec = {
     failurePolicy: 'Fail',
-    matchConstraints: {
-      namespaceSelector: {
-        matchExpressions: [{ key: 'kubernetes.io/metadata.name', operator: 'In', values: namespaces }],
-      },
-      resourceRules: [creating('', 'podtemplates', 'pods', 'persistentvolumeclaims')],
-    },
+    matchConstraints: matching(namespaces, [creating('', 'podtemplates', 'pods', 'persistentvolumeclaims')]),
     validations: denied.map((condition) => ({
       expression: `!(${condition})`,
       message: messageOf(record),

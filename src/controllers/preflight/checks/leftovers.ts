@@ -4,7 +4,6 @@ import { belongsTo } from '../../../domain/executions/fencing/pod-membership.ts'
 import { findingAbout } from '../../../domain/executions/restore-checks.ts';
 import { clearingFor } from '../../../recovery/fencing/divergence/clear-leftovers.ts';
 import { isPvcKey, liveObjects } from '../../../recovery/fencing/divergence/leftover-objects.ts';
-import { unstoppableStrays } from '../../../recovery/fencing/divergence/stray-workloads.ts';
 import { revokedPermissions } from '../../../recovery/fencing/divergence/unfenced-leftovers.ts';
 import { podsOf } from '../../../recovery/pvc-restore/hold.ts';
 import { checkEach, deletionFindings, finalizerFindings } from '../../../recovery/pvc-restore/preflight.ts';
@@ -35,22 +34,6 @@ export async function undeletablePvcs(
     ),
     ...(await checkEach(pvcs, (pvc) => deletionFindings(target, pvc, signal))),
   ];
-}
-
-/** What exists only in the fenced region, and would start when that is unfenced. @throws KubeError */
-export async function unstoppableLeftovers(
-  { context }: Inputs['move'],
-  signal: AbortSignal,
-): Promise<readonly string[]> {
-  const { point, cache, target, world, identity } = context;
-  const { move } = world.plan;
-  if (move?.fenced !== true) return [];
-  const { removed } = clearingFor(point, cache.point.returning?.departed, move.to.namespaces);
-  const place = { cluster: target, scenario: identity };
-  const cause = `it exists only in ${target.name} and cannot be scaled to zero, so its Pods would start there`;
-  const fix = `delete it, or create it in ${move.from.region} and run kubectl dr capture`;
-  const strays = await unstoppableStrays(place, move.to, { manifest: point.manifest, removed }, signal);
-  return strays.flatMap((resource) => findingAbout(resource, cause, fix));
 }
 
 /** @throws KubeError */

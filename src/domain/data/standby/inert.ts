@@ -213,10 +213,10 @@ export type StopPlan =
  * Builds the patch that stops a running workload. It uses the standby rules, so the change can be undone.
  * It changes only `spec`. The finalizers of a live object belong to the controllers that added them.
  */
-export function planStop(live: KubeObject, crd?: KubeObject): StopPlan {
+export function planStop(live: KubeObject): StopPlan {
   if (isStandby(live)) return { kind: 'at-rest' };
   // A standby holds VMs back, because even a halted one imports its disks. An existing one can be halted.
-  const standby = kindOf(live) === VM ? withSettings(live, [haltSetting(live)]) : inert(live, crd);
+  const standby = kindOf(live) === VM ? withSettings(live, [haltSetting(live)]) : inert(live);
   if (standby.kind === 'held-back') return { kind: 'unknown' };
   const changes = standby.changes.filter(({ field }) => field.startsWith('/spec/'));
   if (changes.length === 0) return { kind: 'at-rest' };

@@ -3,110 +3,125 @@
  * point or while the region was fenced, and would start as soon as it is unfenced. Nothing is deleted.
  */
 
-import { controllerOf, groupOf, type KubeObject, objectKey, refKey, refOf } from '../../../api/object.ts';
-import { isOurs, PARKED_ANNOTATION, scenarioOf } from '../../../api/ownership.ts';
+import {
+  controllerOf,
+  groupOf,
+  isPresent,
+  type KubeObject,
+  objectKey,
+  refKey,
+  refOf,
+} from '../../../api/object.ts';
+import { FIELD_MANAGER, isOurs, PARKED_ANNOTATION, scenarioOf } from '../../../api/ownership.ts';
 import type { Side } from '../../../api/v1alpha1/placement.ts';
-import { uniqueBy } from '../../../domain/base/alike.ts';
-import { planStop, type StopPlan } from '../../../domain/data/standby/inert.ts';
+import { planStop } from '../../../domain/data/standby/inert.ts';
 import { belongsTo } from '../../../domain/executions/fencing/pod-membership.ts';
 import { isFinished } from '../../../domain/graph/selection/omitted-objects.ts';
-import { isCustom } from '../../../domain/objects/kinds.ts';
+import { isCustom, isCustomResource } from '../../../domain/objects/kinds.ts';
 import { KUBEVIRT_GROUP } from '../../../domain/objects/kubevirt/kinds.ts';
 import type { PointManifest } from '../../../domain/objects/point-format/point.ts';
 import { ownerChainOf } from '../../../replication/restore/decide-in-target.ts';
-import type { ResourceType } from '../../../system/kube/cluster.ts';
+import type { Cluster, ResourceType } from '../../../system/kube/cluster.ts';
+import { keyText } from '../../../system/kube/controller/reconciler.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
-import { listIn } from '../../../system/kube/requests.ts';
+import { listIn, MAX_PARALLEL_REQUESTS } from '../../../system/kube/requests.ts';
 import {
-  CRDS,
+  ADMISSION_POLICIES,
+  ADMISSION_POLICY_BINDINGS,
   CRON_JOBS,
   DEPLOYMENTS,
   JOBS,
   POD_CONTROLLERS,
   POD_TEMPLATES,
+  SERVICES,
 } from '../../../system/kube/resource-types.ts';
+import { orError } from '../../../system/runtime/deadline.ts';
+import { inParallel } from '../../../system/runtime/parallel.ts';
 import type { FenceTarget } from '../fence.ts';
+import { removalCommand, strayHold, strayHoldName } from '../policy.ts';
 import { isParked, podIn } from '../stop-pods.ts';
 
-const WORKLOAD_TYPES = [DEPLOYMENTS, ...POD_CONTROLLERS, CRON_JOBS, JOBS, POD_TEMPLATES];
-
-/** Lists the workloads that neither the point nor another scenario accounts for, each with its topmost owner. @throws KubeError */
-async function listStrays(
-  { cluster, scenario }: FenceTarget,
-  side: Side,
-  keys: readonly string[],
-  signal: AbortSignal,
-) {
-  const [known, isMember] = [new Set(keys), belongsTo(side)];
-  const vms = await cluster.typeFor({ group: KUBEVIRT_GROUP, kind: 'VirtualMachine' }, signal);
-  const strays: { type: ResourceType; object: KubeObject; stopping: StopPlan }[] = [];
-  for (const type of vms === undefined ? WORKLOAD_TYPES : [...WORKLOAD_TYPES, vms])
-    for (const object of await listIn(cluster, type, side, signal)) {
-      const isOthers = scenarioOf(object) !== undefined && !isOurs(object, scenario);
-      if (isOthers || !isStray(object, isMember, known)) continue;
-      if (controllerOf(object) === undefined) {
-        strays.push({ type, object, stopping: planStop(object) });
-        continue;
-      }
-      // An operator would undo the change to anything that it has derived from a resource.
-      const chain = await ownerChainOf(cluster, object, signal);
-      const root = chain.some((owner) => known.has(objectKey(owner))) ? undefined : chain.at(-1);
-      const rootType = root && (await cluster.typeFor(root, signal));
-      if (root === undefined || rootType === undefined) continue;
-      const crd = await cluster.get(CRDS, { name: `${rootType.resource}.${rootType.group}` }, signal);
-      const isLocal = side.namespaces.includes(root.metadata.namespace ?? '');
-      const stopping: StopPlan = isLocal ? planStop(root, crd) : { kind: 'unknown' };
-      strays.push({ type: rootType, object: root, stopping });
-    }
-  return uniqueBy(strays, ({ object }) => objectKey(object));
-}
-
-const keysOf = ({ objects, leftOut }: PointManifest): string[] =>
-  [...objects, ...leftOut].map(({ key }) => key);
-
-/**
- * The resources that would start with the region, because neither their kind nor their CRD says how to stop them.
- * @param removed the keys of those that the move deletes
- * @throws KubeError
- */
-export async function unstoppableStrays(
-  place: FenceTarget,
-  side: Side,
-  { manifest, removed }: { readonly manifest: PointManifest; readonly removed: readonly string[] },
-  signal: AbortSignal,
-): Promise<readonly KubeObject[]> {
-  const strays = await listStrays(place, side, [...keysOf(manifest), ...removed], signal);
-  return strays.flatMap(({ object, stopping }) =>
-    stopping.kind === 'unknown' && isCustom(refOf(object).group) ? object : [],
-  );
-}
+/** If an operator creates Pods itself, the fence has deleted them, and its Service leads to its resource. */
+const TRACE_TYPES = [DEPLOYMENTS, ...POD_CONTROLLERS, CRON_JOBS, JOBS, POD_TEMPLATES, SERVICES];
 
 /** Idempotent. @param manifest with this region's names. @returns a note for each workload. @throws KubeError */
 export async function stopStrayWorkloads(
   place: FenceTarget,
   side: Side,
-  manifest: PointManifest,
+  { objects, leftOut }: PointManifest,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
+  const { cluster, scenario } = place;
+  const [known, isMember] = [new Set([...objects, ...leftOut].map(({ key }) => key)), belongsTo(side)];
+  const vms = await cluster.typeFor({ group: KUBEVIRT_GROUP, kind: 'VirtualMachine' }, signal);
   const notes: string[] = [];
-  for (const { type, object, stopping } of await listStrays(place, side, keysOf(manifest), signal)) {
-    const patch = (change: object) => place.cluster.mergePatch(type, object.metadata, change, signal);
-    let isStopped = stopping.kind !== 'unknown' || !isCustom(type.group);
-    if (stopping.kind === 'patch')
-      await patch(stopping.patch).catch((error: unknown) => {
-        // A webhook may refuse zero replicas, which must not hold up the move.
-        if (!isCustom(type.group) || !(error instanceof KubeError) || error.status === undefined) throw error;
-        isStopped = false;
-      });
-    // Unfencing restarts objects that have this annotation, so remove it.
-    if (isParked(object)) await patch({ metadata: { annotations: { [PARKED_ANNOTATION]: null } } });
+  // The objects that may own Pods, by the key of their topmost owner.
+  const held = new Map<string, KubeObject[]>();
+  for (const type of vms === undefined ? TRACE_TYPES : [...TRACE_TYPES, vms])
+    for (const object of await listIn(cluster, type, side, signal)) {
+      const isOthers = scenarioOf(object) !== undefined && !isOurs(object, scenario);
+      if (isOthers || !isStray(object, isMember, known)) continue;
+      if (controllerOf(object) === undefined && (await stop(cluster, type, object, signal))) {
+        notes.push(
+          `${objectKey(object)} is not in the recovery point, so it was stopped in ${side.region}: start or delete it there`,
+        );
+        continue;
+      }
+      // An operator would undo a change to what it has derived, and may delete data if its resource is scaled to zero.
+      const chain = [object, ...(await ownerChainOf(cluster, object, signal))];
+      const root = chain.at(-1) ?? object;
+      if (chain.some(isCustomResource) && isPresent(root) && !chain.some((one) => known.has(objectKey(one))))
+        held.getOrInsert(objectKey(root), []).push(...chain);
+    }
+  for (const key of held.keys())
     notes.push(
-      isStopped
-        ? `${objectKey(object)} is not in the recovery point, so it was stopped in ${side.region}: start or delete it there`
-        : `the Pods of ${objectKey(object)} will start, although it exists only in ${side.region}: delete it if they should not run`,
+      `${key} is not in the recovery point, so its Pods are denied in ${side.region}. Delete it unless it should run, and then run there: ${removalCommand(scenario, strayHoldName)}`,
     );
-  }
+  if (held.size > 0)
+    return [...notes, ...(await holdPods(place, side, [...held.values()].flat(), known, signal))];
+  // What an earlier move has held may be in this point.
+  for (const type of [ADMISSION_POLICY_BINDINGS, ADMISSION_POLICIES])
+    await cluster.remove(type, { name: strayHoldName(scenario) }, signal);
   return notes;
+}
+
+/** @returns false if the webhook of a custom kind refuses, which must not hold up the move. @throws KubeError */
+async function stop(
+  cluster: Cluster,
+  type: ResourceType,
+  object: KubeObject,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const patch = (change: object) => cluster.mergePatch(type, object.metadata, change, signal);
+  // Unfencing restarts objects that have this annotation, so remove it.
+  if (isParked(object)) await patch({ metadata: { annotations: { [PARKED_ANNOTATION]: null } } });
+  const stopping = planStop(object);
+  const result = stopping.kind === 'patch' && (await orError(patch(stopping.patch), KubeError, signal));
+  if (result instanceof KubeError && (!isCustom(type.group) || result.status === undefined)) throw result;
+  return !(result instanceof KubeError);
+}
+
+/** An operator may put a kind of its own between a resource and its Pods. @returns notes. @throws KubeError */
+async function holdPods(
+  { cluster, scenario }: FenceTarget,
+  side: Side,
+  held: readonly KubeObject[],
+  known: ReadonlySet<string>,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const types = (await cluster.discover(signal)).filter((type) => isCustom(type.group) && type.namespaced);
+  // A kind that cannot be listed, for example because its conversion webhook is fenced, must not hold up the move.
+  const lists = await inParallel(types, MAX_PARALLEL_REQUESTS, (type) =>
+    orError(listIn(cluster, type, side, signal), KubeError, signal),
+  );
+  const derived = lists
+    .flatMap((list) => (list instanceof KubeError ? [] : list))
+    .filter((one) => controllerOf(one) !== undefined && isStray(one, belongsTo(side), known));
+  const members = [...held, ...derived].map(({ kind, metadata }) => `${kind}/${keyText(metadata)}`);
+  for (const object of strayHold(scenario, { ...side, members: [...new Set(members)] }))
+    await cluster.apply(object, { fieldManager: FIELD_MANAGER, force: true }, signal);
+  const error = lists.find((list) => list instanceof KubeError);
+  return error === undefined ? [] : [`some Pods of these resources may start all the same: ${error.message}`];
 }
 
 function isStray(
@@ -117,7 +132,7 @@ function isStray(
   if (known.has(objectKey(object)) || isFinished(object)) return false;
   if (object.kind === 'PodTemplate') return isParked(object) && isStray(podIn(object), isMember, known);
   const owner = controllerOf(object);
-  if (owner === undefined) return isMember(object);
+  if (owner === undefined) return object.kind !== 'Service' && isMember(object);
   // Built-in controllers are stopped themselves.
   const group = groupOf(owner.apiVersion);
   return (
