@@ -158,8 +158,7 @@ export async function unfenceRegion(
 
 /** Deletes the fence, its binding first. @throws KubeError */
 export async function removeFence({ cluster, scenario }: AnyFence, signal: AbortSignal): Promise<void> {
-  for (const type of [ADMISSION_POLICY_BINDINGS, ADMISSION_POLICIES])
-    await cluster.remove(type, { name: fenceName(scenario) }, signal);
+  await removePolicy(cluster, fenceName(scenario), signal);
 }
 
 const REMOVED: FenceOutcome = {
@@ -247,3 +246,9 @@ export const runsAfter = async (
   namespaceUid !== undefined &&
   (await namespaceUidOf(cluster, active, signal)) === namespaceUid &&
   (await livePods(cluster, active, signal)).length > 0;
+
+/** Removes an admission policy and its binding. @throws KubeError */
+export async function removePolicy(cluster: Cluster, name: string, signal: AbortSignal): Promise<void> {
+  for (const type of [ADMISSION_POLICY_BINDINGS, ADMISSION_POLICIES])
+    await cluster.remove(type, { name }, signal);
+}

@@ -16,13 +16,8 @@ import { hasTerminated } from '../../domain/objects/status.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { keyText } from '../../system/kube/controller/reconciler.ts';
 import { getOne, listIn } from '../../system/kube/requests.ts';
-import {
-  ADMISSION_POLICIES,
-  ADMISSION_POLICY_BINDINGS,
-  PODS,
-  PVCS,
-} from '../../system/kube/resource-types.ts';
-import { type FenceTarget, isEnforced, readFence } from '../fencing/fence.ts';
+import { ADMISSION_POLICIES, PODS, PVCS } from '../../system/kube/resource-types.ts';
+import { type FenceTarget, isEnforced, readFence, removePolicy } from '../fencing/fence.ts';
 import { bindingOf, creating, matching, POLICY_API_VERSION } from '../fencing/policy.ts';
 import { withVolumesRetained } from '../fencing/retain-volumes.ts';
 import { describeTerminating, terminatePods, wakePods } from '../fencing/stop-pods.ts';
@@ -138,8 +133,7 @@ export async function liftHold(
   signal: AbortSignal,
 ): Promise<string | undefined> {
   const { cluster } = place;
-  for (const type of [ADMISSION_POLICY_BINDINGS, ADMISSION_POLICIES])
-    await cluster.remove(type, { name: recordName(record.scenario) }, signal);
+  await removePolicy(cluster, recordName(record.scenario), signal);
   const fence = await readFence(place, signal);
   const active = stoppedSide(record, cluster);
   if (fence !== undefined && !isOpenIn(fence, cluster.name)) return undefined;

@@ -26,8 +26,6 @@ import { keyText } from '../../../system/kube/controller/reconciler.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
 import { listIn, MAX_PARALLEL_REQUESTS } from '../../../system/kube/requests.ts';
 import {
-  ADMISSION_POLICIES,
-  ADMISSION_POLICY_BINDINGS,
   CRON_JOBS,
   DEPLOYMENTS,
   JOBS,
@@ -37,7 +35,7 @@ import {
 } from '../../../system/kube/resource-types.ts';
 import { orError } from '../../../system/runtime/deadline.ts';
 import { inParallel } from '../../../system/runtime/parallel.ts';
-import type { FenceTarget } from '../fence.ts';
+import { type FenceTarget, removePolicy } from '../fence.ts';
 import { removalCommand, strayHold, strayHoldName } from '../policy.ts';
 import { isParked, podIn } from '../stop-pods.ts';
 
@@ -80,8 +78,7 @@ export async function stopStrayWorkloads(
   if (held.size > 0)
     return [...notes, ...(await holdPods(place, side, [...held.values()].flat(), known, signal))];
   // What an earlier move has held may be in this point.
-  for (const type of [ADMISSION_POLICY_BINDINGS, ADMISSION_POLICIES])
-    await cluster.remove(type, { name: strayHoldName(scenario) }, signal);
+  await removePolicy(cluster, strayHoldName(scenario), signal);
   return notes;
 }
 
