@@ -11,6 +11,7 @@ import type { Cluster } from '../../system/kube/cluster.ts';
 import { secretReader } from '../../system/kube/requests.ts';
 import { orError } from '../../system/runtime/deadline.ts';
 import { emptyIfOversized } from '../../system/store/limits.ts';
+import { asSecretData } from '../../system/store/secrets.ts';
 import { type Store, StoreError } from '../../system/store/store.ts';
 import type { CliContext } from '../context.ts';
 import { parseStore } from '../recover/store-options.ts';
@@ -97,9 +98,7 @@ export async function checkBucket(
 ): Promise<Bucket> {
   const stored = secretReader(objective, namespace);
   const ifChanged = async (name: string, content: Record<string, string>): Promise<readonly KubeObject[]> => {
-    const data = Object.fromEntries(
-      Object.entries(content).map(([key, text]) => [key, Buffer.from(text).toString('base64')]),
-    );
+    const data = asSecretData(content);
     const isStored = isDeepStrictEqual(data, await stored(name, cli.signal));
     return isStored ? [] : [{ apiVersion: 'v1', kind: 'Secret', metadata: { namespace, name }, data }];
   };

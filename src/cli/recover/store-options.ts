@@ -12,7 +12,7 @@ import {
 import { isBucket } from '../../domain/objects/point-format/store-url.ts';
 import { PointDamagedError } from '../../replication/engine.ts';
 import type { ScenarioName } from '../../replication/scenario.ts';
-import { type SecretReader, USER_CREDENTIALS } from '../../system/store/secrets.ts';
+import { asSecretData, type SecretReader, USER_CREDENTIALS } from '../../system/store/secrets.ts';
 import { type Store, StoreError } from '../../system/store/store.ts';
 import { createNoKey, createStores } from '../../system/store/stores.ts';
 import type { CliContext } from '../context.ts';
@@ -115,10 +115,7 @@ async function openStore(options: StoreOptions, cli: CliContext): Promise<OpenSt
   if (typeof spec === 'string') return spec;
   const secrets: SecretReader = async (name) => {
     if (name === KEY_SECRET.name) return keyring && keySecretData(keyring);
-    const values = name === CA ? { 'ca.crt': ca } : await credentialsFor(spec, cli);
-    return Object.fromEntries(
-      Object.entries(values).map(([field, value]) => [field, Buffer.from(value ?? '').toString('base64')]),
-    );
+    return asSecretData(name === CA ? { 'ca.crt': ca } : await credentialsFor(spec, cli));
   };
   return { store: storeAt(spec, secrets, keyring, cli), spec, secrets };
 }

@@ -8,7 +8,7 @@ import { minutes } from '../../domain/base/time.ts';
 import { orAborted, withinDeadline } from '../runtime/deadline.ts';
 import { notingErrors } from '../runtime/read-limited.ts';
 import { type Download, readDownload } from './limits.ts';
-import { limitedChunks, type RateLimiter } from './rate-limit.ts';
+import { paced } from './rate-limit.ts';
 import { retrying } from './retry.ts';
 import type { S3Deps } from './s3.ts';
 import { type AccessSetup, createAccess, withFreshCredentials } from './secrets.ts';
@@ -157,17 +157,6 @@ export function blobStore<Credentials extends object>(
       );
     },
   };
-}
-
-async function* paced(
-  chunks: AsyncIterable<Uint8Array>,
-  limiter: RateLimiter | undefined,
-  signal: AbortSignal,
-): AsyncGenerator<Uint8Array> {
-  for await (const chunk of chunks) {
-    signal.throwIfAborted();
-    yield* limiter === undefined ? [chunk] : limitedChunks(chunk, limiter, signal);
-  }
 }
 
 function explain(error: unknown, { location, field, role, statusOf }: BlobService): StoreError {

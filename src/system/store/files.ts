@@ -2,19 +2,8 @@
  * Wraps the `node:fs/promises` operations that a store needs with a concurrency slot, a timeout and a signal. An
  * unresponsive volume then blocks a thread, but never the caller.
  */
-import { constants, type Dirent, type Stats } from 'node:fs';
-import {
-  copyFile,
-  type FileHandle,
-  link,
-  mkdir,
-  open,
-  readdir,
-  rename,
-  rmdir,
-  stat,
-  unlink,
-} from 'node:fs/promises';
+import type { Dirent, Stats } from 'node:fs';
+import fs, { type FileHandle } from 'node:fs/promises';
 import { type Millis, minutes, seconds } from '../../domain/base/time.ts';
 import type { DirectorySlots, SlotOptions } from './file-slots.ts';
 import type { ByteRange } from './store.ts';
@@ -29,10 +18,8 @@ const NEVER = new AbortController().signal;
 
 /** Each method throws the `node:fs` error, the signal's reason, or StoreError if the directory is unresponsive. */
 export interface Files {
-  readonly signal: AbortSignal;
   open(path: string, flags: string, mode?: number): Promise<OpenFile>;
   stat(path: string): Promise<Stats>;
-  readdir(path: string): Promise<string[]>;
   entries(path: string): Promise<Dirent[]>;
   /** Also creates missing parents. @returns the first directory that was created */
   mkdir(path: string, mode: number): Promise<string | undefined>;
@@ -63,21 +50,19 @@ export function filesOf(slots: DirectorySlots, signal: AbortSignal, timeout = ME
   const run = <T>(work: () => Promise<T>, more: Partial<SlotOptions<T>> = {}): Promise<T> =>
     slots.run(work, { signal, timeout, ...more });
   return {
-    signal,
     open: async (path, flags, mode) => {
       const abandoned = (opened: Promise<FileHandle>) => opened.then((handle) => handle.close());
-      return openFile(await run(() => open(path, flags, mode), { abandoned }), slots, signal);
+      return openFile(await run(() => fs.open(path, flags, mode), { abandoned }), slots, signal);
     },
-    stat: (path) => run(() => stat(path)),
-    readdir: (path) => run(() => readdir(path)),
-    entries: (path) => run(() => readdir(path, { withFileTypes: true })),
-    mkdir: (path, mode) => run(() => mkdir(path, { recursive: true, mode })),
-    rename: (from, to) => run(() => rename(from, to)),
-    link: (from, to) => run(() => link(from, to)),
-    unlink: (path) => run(() => unlink(path)),
-    rmdir: (path) => run(() => rmdir(path)),
+    stat: (path) => run(() => fs.stat(path)),
+    entries: (path) => run(() => fs.readdir(path, { withFileTypes: true })),
+    mkdir: (path, mode) => run(() => fs.mkdir(path, { recursive: true, mode })),
+    rename: (from, to) => run(() => fs.rename(from, to)),
+    link: (from, to) => run(() => fs.link(from, to)),
+    unlink: (path) => run(() => fs.unlink(path)),
+    rmdir: (path) => run(() => fs.rmdir(path)),
     copyFile: (from, to) =>
-      run(() => copyFile(from, to, constants.COPYFILE_FICLONE), { timeout: DATA_TIMEOUT }),
+      run(() => fs.copyFile(from, to, fs.constants.COPYFILE_FICLONE), { timeout: DATA_TIMEOUT }),
     forCleanup: () => filesOf(slots, NEVER, CLEANUP_TIMEOUT),
   };
 }

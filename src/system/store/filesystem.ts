@@ -12,8 +12,8 @@ import type { Random } from '../runtime/backoff.ts';
 import type { FileSlots } from './file-slots.ts';
 import { type Files, filesOf, type OpenFile } from './files.ts';
 import { limitOf, OversizedFileError } from './limits.ts';
-import { limitedChunks, type RateLimiter } from './rate-limit.ts';
-import { checkKey, checkPrefix, isSegment, type Store, StoreError, type StoreErrorCode } from './store.ts';
+import { type Chunks, paced, type RateLimiter } from './rate-limit.ts';
+import { checkKey, checkPrefix, isSegment, type Store, StoreError } from './store.ts';
 
 // Translates file system errors into store errors that give the cause and the fix.
 
@@ -21,14 +21,7 @@ import { checkKey, checkPrefix, isSegment, type Store, StoreError, type StoreErr
 const hasCode = (error: unknown, ...codes: readonly string[]): boolean =>
   codes.includes(textAt(error, 'code') ?? '');
 
-interface Explanation {
-  readonly codes: readonly string[];
-  readonly code: StoreErrorCode;
-  readonly what: string;
-  readonly remedy: string;
-}
-
-const EXPLANATIONS: readonly Explanation[] = [
+const EXPLANATIONS = [
   {
     codes: ['ENOSPC', 'EDQUOT'],
     code: 'StoreFull',
@@ -59,14 +52,14 @@ const EXPLANATIONS: readonly Explanation[] = [
     what: 'is missing and cannot be created',
     remedy: 'mount a volume there, or correct spec.replication.store.filesystem.path',
   },
-];
+] as const;
 
 /** Converts a system error in the directory `root` to a StoreError. Aborts and store errors pass unchanged. */
 export function explainFilesystemError(error: unknown, root: string): unknown {
   if (!(error instanceof Error) || !('syscall' in error)) return error;
   const found = EXPLANATIONS.find(({ codes }) => hasCode(error, ...codes));
   const { code, what, remedy } = found ?? {
-    code: 'StoreUnavailable',
+    code: 'StoreUnavailable' as const,
     what: 'cannot be used',
     remedy: "check the volume's own logs",
   };
@@ -137,15 +130,10 @@ export function filesystemStore(path: string, random: Random, slots: FileSlots):
 /** Fills a staged file. Returns false if the source does not exist. */
 type Fill = (files: Files, file: OpenFile, path: string) => Promise<boolean>;
 
-type Chunks = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
-
 const filledWith =
   (chunks: Chunks, signal: AbortSignal, limiter?: RateLimiter): Fill =>
   async (_, file) => {
-    for await (const chunk of chunks) {
-      if (limiter === undefined) await file.write(chunk);
-      else for await (const piece of limitedChunks(chunk, limiter, signal)) await file.write(piece);
-    }
+    for await (const chunk of paced(chunks, limiter, signal)) await file.write(chunk);
     return true;
   };
 
@@ -244,7 +232,7 @@ async function openStaged(
  * the timestamps and its clock may be hours off from ours.
  */
 async function removeLeftovers(files: Files, staging: string, reference: Stats): Promise<void> {
-  for (const name of await files.readdir(staging)) {
+  for (const { name } of await files.entries(staging)) {
     const path = join(staging, name);
     const found = await unless(files.stat(path), 'ENOENT');
     if (found !== undefined && reference.mtimeMs - found.mtimeMs > LEFTOVER_AGE)
@@ -309,14 +297,12 @@ async function erase(files: Files, root: string, key: string): Promise<void> {
   if (!(await unlinkIfExists(files, path))) return;
   let folder = dirname(path);
   await syncDirectory(files, folder);
-  while (folder !== root && (await removeIfEmpty(files, folder))) folder = dirname(folder);
+  while (folder !== root && (await succeeds(files.rmdir(folder), 'ENOTEMPTY', 'EEXIST', 'ENOENT')))
+    folder = dirname(folder);
 }
 
 const unlinkIfExists = (files: Files, path: string): Promise<boolean> =>
   succeeds(files.unlink(path), 'ENOENT');
-
-const removeIfEmpty = (files: Files, folder: string): Promise<boolean> =>
-  succeeds(files.rmdir(folder), 'ENOTEMPTY', 'EEXIST', 'ENOENT');
 
 /** The result of an operation, or undefined if it fails with one of these codes. */
 const unless = <T>(operation: Promise<T>, ...codes: readonly string[]): Promise<T | undefined> =>

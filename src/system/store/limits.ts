@@ -3,6 +3,7 @@
  * and it must not exhaust the memory of the operator or the CLI. docs/reference/guarantees.md states these limits.
  */
 import { formatBytes } from '../../domain/base/progress.ts';
+import { orError } from '../runtime/deadline.ts';
 import { readLimited } from '../runtime/read-limited.ts';
 import { StoreError } from './store.ts';
 
@@ -47,7 +48,4 @@ export async function readDownload(key: string, { body, bytes = 0 }: Download): 
 
 /** For readers that check a file's content. An oversized file reads as an empty one, which they take as damage. */
 export const emptyIfOversized = <File>(reading: Promise<File>): Promise<File | Uint8Array> =>
-  reading.catch((error: unknown) => {
-    if (error instanceof OversizedFileError) return new Uint8Array();
-    throw error;
-  });
+  orError(reading, OversizedFileError).then((file) => (file instanceof Error ? new Uint8Array() : file));

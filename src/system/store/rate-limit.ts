@@ -62,6 +62,15 @@ export async function* limitedChunks(
   }
 }
 
+export type Chunks = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
+
+export async function* paced(chunks: Chunks, limiter: RateLimiter | undefined, signal: AbortSignal) {
+  for await (const chunk of chunks) {
+    signal.throwIfAborted();
+    yield* limiter === undefined ? [chunk] : limitedChunks(chunk, limiter, signal);
+  }
+}
+
 /** spec.replication.schedule.maxBandwidth accepts only this subset of Kubernetes quantities. */
 const BANDWIDTH = /^\d+(Ki|Mi|Gi)$/;
 

@@ -6,11 +6,6 @@ import { backoffDelay, type Random } from '../runtime/backoff.ts';
 export const MAX_STORE_ATTEMPTS = 4;
 const DELAYS = { base: millis(400), max: seconds(5) };
 
-export interface RetryDeps {
-  readonly clock: Pick<Clock, 'sleep'>;
-  readonly random: Random;
-}
-
 /**
  * Runs `work` and retries it while it fails with a transient error.
  * @throws the last error, or the signal's reason when it aborts between attempts
@@ -18,7 +13,7 @@ export interface RetryDeps {
 export async function retrying<T>(
   work: () => Promise<T>,
   isTransient: (error: unknown) => boolean,
-  { clock, random }: RetryDeps,
+  { clock, random }: { readonly clock: Pick<Clock, 'sleep'>; readonly random: Random },
   signal: AbortSignal,
 ): Promise<T> {
   for (let failures = 0; ; failures += 1) {

@@ -176,13 +176,7 @@ const EXPLANATIONS: readonly Explanation[] = [
     remedy: "renew the server's certificate",
   },
   {
-    names: [
-      'DEPTH_ZERO_SELF_SIGNED_CERT',
-      'SELF_SIGNED_CERT_IN_CHAIN',
-      'UNABLE_TO_VERIFY_LEAF_SIGNATURE',
-      'UNABLE_TO_GET_ISSUER_CERT',
-      'UNABLE_TO_GET_ISSUER_CERT_LOCALLY',
-    ],
+    categories: ['certificate-untrusted'],
     code: 'StoreMisconfigured',
     what: 'has a certificate from an unknown authority',
     remedy: `add the CA certificate as ca.crt to the Secret of ${FIELD}.caSecret`,
@@ -196,28 +190,20 @@ const EXPLANATIONS: readonly Explanation[] = [
 ];
 
 /** Transient server and network errors, in addition to HTTP 429 and 5xx. */
-const TRANSIENT_ERRORS: ReadonlySet<string> = new Set([
-  'SlowDown',
-  'Throttling',
-  'RequestTimeout',
-  'OperationAborted',
-  'ConditionalRequestConflict',
-  'TooManyRequests',
-  // The client corrects its clock offset from the response, so a retry can succeed.
-  'RequestTimeTooSkewed',
-  'TimeoutError',
-  'ECONNRESET',
-  'ECONNREFUSED',
-  'ECONNABORTED',
-  'EPIPE',
-  'ETIMEDOUT',
-  'EAI_AGAIN',
-  'EHOSTUNREACH',
-  'ENETUNREACH',
-]);
-
-/** The errors that different credentials may fix. */
-const CREDENTIAL_ERRORS: ReadonlySet<StoreErrorCode> = new Set(['StoreUnauthorized', 'StoreReadOnly']);
+const TRANSIENT_ERRORS = {
+  // The client corrects its clock offset from the response, so a retry can succeed after `RequestTimeTooSkewed`.
+  names: [
+    'SlowDown',
+    'Throttling',
+    'RequestTimeout',
+    'OperationAborted',
+    'ConditionalRequestConflict',
+    'TooManyRequests',
+    'RequestTimeTooSkewed',
+    'TimeoutError',
+  ],
+  categories: ['refused', 'reset', 'timeout', 'unreachable', 'dns-failure'],
+} as const;
 
 /** Returns an error's S3 name and its Node.js code, if it has one. */
 function namesOf(error: unknown): readonly string[] {
@@ -244,11 +230,11 @@ export function isTransientS3Error(error: unknown): boolean {
     error instanceof ProxyError ||
     status === 429 ||
     (status >= 500 && status !== 501) ||
-    namesOf(error).some((name) => TRANSIENT_ERRORS.has(name))
+    matches(error, TRANSIENT_ERRORS)
   );
 }
 
-function matches(error: unknown, { names = [], message, categories = [] }: Explanation): boolean {
+function matches(error: unknown, { names = [], message, categories = [] }: Partial<Explanation>): boolean {
   if (message?.test(textAt(error, 'message') ?? '') === false) return false;
   return namesOf(error).some((name) => {
     const category = classifyNetworkError(name)?.category;
@@ -263,10 +249,9 @@ const explanationOf = (error: unknown): Explanation | undefined =>
   EXPLANATIONS.find((explanation) => matches(error, explanation)) ??
   EXPLANATIONS.find(({ names }) => names?.includes(NAME_BY_STATUS[statusOf(error) ?? 0] ?? ''));
 
-export function concernsCredentials(error: unknown): boolean {
-  const explanation = explanationOf(error);
-  return explanation !== undefined && CREDENTIAL_ERRORS.has(explanation.code);
-}
+/** Whether different credentials may fix the error. */
+export const concernsCredentials = (error: unknown): boolean =>
+  ['StoreUnauthorized', 'StoreReadOnly'].includes(explanationOf(error)?.code ?? '');
 
 /** Returns the original SDK error behind a StoreError. */
 export const sdkErrorOf = (error: unknown): unknown => (error instanceof StoreError ? error.cause : error);

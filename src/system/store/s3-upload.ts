@@ -10,7 +10,7 @@ import { definedFields } from '../../api/fields.ts';
 import { type Clock, seconds } from '../../domain/base/time.ts';
 import { withDeadline } from '../runtime/deadline.ts';
 import { contentMd5 } from './content-md5.ts';
-import { type RateLimiter, rateLimitedBody } from './rate-limit.ts';
+import { type Chunks, type RateLimiter, rateLimitedBody } from './rate-limit.ts';
 import { isNamed, sdkErrorOf } from './s3-errors.ts';
 
 /** Larger bodies use a multipart upload, so that a failure repeats only one part. */
@@ -42,8 +42,6 @@ export interface Upload {
   readonly body: Uint8Array;
   readonly limiter?: RateLimiter | undefined;
 }
-
-type Chunks = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
 
 /** Every attempt gets a new body, because a stream can be read only once. */
 function bodyOf(body: Uint8Array, limiter: RateLimiter | undefined, signal: AbortSignal) {

@@ -49,7 +49,6 @@ import {
 // Creates the S3 client for one bucket from the scenario and its Secrets, and recreates it when a Secret is rotated.
 // The AWS SDK is loaded on first use, so that installations with only filesystem stores never pay for it.
 
-type S3Access = Access<S3>;
 const CONNECT_TIMEOUT = seconds(5);
 /** How long a connection may be idle during a request. */
 const IDLE_TIMEOUT = seconds(15);
@@ -61,7 +60,7 @@ export function s3Access(
   secrets: SecretReader,
   clock: Pick<Clock, 'tick'>,
   proxyFor: ProxyFor,
-): S3Access {
+): Access<S3> {
   const connect = async (settings: S3Settings): Promise<S3> => {
     const library = await import('@aws-sdk/client-s3');
     const client = new library.S3({
@@ -232,7 +231,7 @@ const encryptionOf = ({ encryption }: S3StoreSpec) =>
 /** Runs the requests of one operation. They throw a StoreError or the signal's reason. */
 export function requester(
   spec: S3StoreSpec,
-  access: S3Access,
+  access: Access<S3>,
   deps: S3Deps,
 ): (signal: AbortSignal) => Request {
   return (signal) => async (work) => {

@@ -109,9 +109,9 @@ export interface AwsCredentials {
   readonly sessionToken?: string;
 }
 
-/** The data of a Secret from which {@link readSettings} reads these credentials. */
-export const asSecretData = (credentials: AwsCredentials): Fields =>
-  Object.fromEntries(Object.entries(credentials).map(([key, text]) => [key, btoa(text)]));
+/** The data of a Secret from which {@link readSecret} reads these values. */
+export const asSecretData = (values: Readonly<Record<string, string | undefined>> | AwsCredentials): Fields =>
+  Object.fromEntries(Object.entries(values).map(([key, text = '']) => [key, Buffer.from(text).toBase64()]));
 
 export interface S3Settings {
   readonly credentials: AwsCredentials | undefined;

@@ -10,7 +10,8 @@ import type { RepositoryHealth } from '../../../../domain/data/mover/repository-
 import { afterSlice, firstRotation, WHOLE } from '../../../../domain/data/mover/rotation.ts';
 import { type FailureReason, failure, type MoverFailure } from '../../../../domain/data/mover/task.ts';
 import type { ResticCopy } from '../../../../domain/objects/point-format/point.ts';
-import { DeadlineExceededError, withinDeadline } from '../../../../system/runtime/deadline.ts';
+import { outcomeOf } from '../../../../system/request-outcome.ts';
+import { withinDeadline } from '../../../../system/runtime/deadline.ts';
 import { emptyIfOversized } from '../../../../system/store/limits.ts';
 import { type Store, StoreError } from '../../../../system/store/store.ts';
 import { writeRecord } from '../../../points/record-file.ts';
@@ -116,15 +117,9 @@ export async function isKnownToLackBlocks(
   signal: AbortSignal,
 ): Promise<boolean> {
   if (blocks?.trackedAt === undefined) return false;
-  try {
-    const { omissions } = await withinDeadline(clock, seconds(3), signal, (bounded) =>
-      readHealth(store, repository, bounded),
-    );
-    return mayLackBlocks(blocks.trackedAt, omissions);
-  } catch (error) {
-    if (signal.aborted || !(error instanceof StoreError || error instanceof DeadlineExceededError))
-      throw error;
-    log.warn({ repository, error: error.message }, 'cannot read the state of a repository');
-    return false;
-  }
+  const read = (bounded: AbortSignal) => readHealth(store, repository, bounded);
+  const health = await outcomeOf(withinDeadline(clock, seconds(3), signal, read), signal);
+  if (health.kind === 'done') return mayLackBlocks(blocks.trackedAt, health.value.omissions);
+  log.warn({ repository, error: health.error.message }, 'cannot read the state of a repository');
+  return false;
 }
