@@ -8,6 +8,7 @@ import { createInterface } from 'node:readline';
 import { type Fields, isFields, numberAt, parseJson, textAt } from '../api/fields.ts';
 import { between, type Clock, formatDuration, millis, minutes, seconds } from '../domain/base/time.ts';
 import { KEY_HINT, locationVariables } from '../domain/data/mover/repository.ts';
+import { sessionFile } from '../domain/data/mover/repository-use.ts';
 import { failure, type MoverFailure, type MoverProgress, type MoverTask } from '../domain/data/mover/task.ts';
 import { damageIn } from './damage.ts';
 import { ifAccessible } from './files.ts';
@@ -68,14 +69,22 @@ const KILL_AFTER = seconds(10);
 const FILE_ERROR_LIMIT = 10_000;
 const CHOWN_REFUSED = /^lchown .*: operation not permitted$/s;
 const RATE_WINDOW = seconds(10);
+const NO_KEY = { AWS_ACCESS_KEY_ID: '', AWS_SECRET_ACCESS_KEY: '', AWS_PROFILE: 'default' };
 
 export const isVanished = (error: string): boolean => error.includes('no such file or directory');
 
 /** A copy accepts files that were deleted meanwhile, so their errors must leave room for the others. */
 const limitFor = (error: string): number => (isVanished(error) ? FILE_ERROR_LIMIT / 2 : FILE_ERROR_LIMIT);
 
-export function createRestic(task: MoverTask, scratch: string, context: MoverContext): Restic {
+export function createRestic(task: MoverTask, scratch: string, context: MoverContext, id?: 'keeper'): Restic {
   const env = environmentOf(task, scratch, context.environment);
+  // Without a key in its environment, restic reads both files for each request, and the renewed session wins.
+  if (task.connection.credentials?.sessionToken !== undefined) {
+    const { name, mountedAt, text } = sessionFile(task.connection.credentials, id ?? task.taskId);
+    const [first, renewed] = [join(scratch, name), join(context.directory, mountedAt)];
+    writeFileSync(first, text, { mode: 0o600 });
+    Object.assign(env, NO_KEY, { AWS_CONFIG_FILE: first, AWS_SHARED_CREDENTIALS_FILE: renewed });
+  }
   const flags = flagsOf(task, scratch);
   const runOnce: Restic = async (args, options = {}) => {
     const { clock, signal } = context;

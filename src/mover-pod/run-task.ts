@@ -56,7 +56,7 @@ export async function runTask(
   const place = { ...context, restic, volume, scratch, scratchBytes, memoryBytes, copies: new Map() };
   if (operation.kind === 'CheckSqlite') return checkSqlite(operation.paths, place);
   if (operation.kind === 'PutBack') {
-    const keeper = createRestic({ ...parsed.data, connection: operation.keeper }, scratch, context);
+    const keeper = createRestic({ ...parsed.data, connection: operation.keeper }, scratch, context, 'keeper');
     return putBack(operation, { ...place, keeper });
   }
   if (operation.kind === 'BackupOverlay') return saveOverlay(operation, place);

@@ -68,9 +68,10 @@ rules:
   - apiGroups: [""]
     resources: [pods/attach]
     verbs: [get, create]
+  # A running mover gets renewed credentials through its Secret.
   - apiGroups: [""]
     resources: [secrets]
-    verbs: [create]
+    verbs: [create, patch]
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     verbs: [create, patch, delete]

@@ -52,7 +52,6 @@ export async function createPod(
     apiVersion: 'v1',
     kind: 'Secret',
     metadata: { namespace: MOVER_NAMESPACE, name: taskSecretOf(pod), ownerReferences },
-    immutable: true,
     stringData: { [TASK_FILE]: JSON.stringify(task) },
   };
   await createIfAbsent(secret, region, signal);

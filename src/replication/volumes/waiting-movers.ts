@@ -1,5 +1,6 @@
 /** The waiting movers of this process. They end with it, so nothing about them is stored. */
 
+import type { KubeObject } from '../../api/object.ts';
 import { between, type Millis, minutes, type Tick } from '../../domain/base/time.ts';
 import type { MoverSettings } from '../../domain/data/mover/settings.ts';
 import type { BackupOperation, MoverProgress, MoverResult, MoverTask } from '../../domain/data/mover/task.ts';
@@ -17,6 +18,7 @@ export interface SentTask {
 export interface WaitingPod {
   readonly started: Promise<void>;
   readonly hasEnded: boolean;
+  readonly object: KubeObject | undefined;
   end(): void;
   giveWay(): void;
   keepFor(limit: Millis): void;

@@ -1,18 +1,25 @@
 /** Whoever controls the source region uses every credential that was ever stored there against the bucket. */
 import { randomBytes } from 'node:crypto';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { once } from 'node:events';
+import { mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { createServer, request as httpRequest } from 'node:http';
 import { dirname, join } from 'node:path';
 import { S3 } from '@aws-sdk/client-s3';
-import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { ADD_ON_TIMEOUT_MS, addOnPrograms } from '../../../hack/harness/add-on.ts';
 import { aClaim } from '../../../hack/harness/csi-claims.ts';
+import { pathWithRestic, startMover } from '../../../hack/harness/mover-process.ts';
 import { type S3Server, startS3Server } from '../../../hack/harness/s3-servers.ts';
 import type { Lab } from '../../../hack/lab/types.ts';
-import { parseJson } from '../../../src/api/fields.ts';
+import { numberAt, parseJson } from '../../../src/api/fields.ts';
+import { type Millis, minutes } from '../../../src/domain/base/time.ts';
+import { accessOf, sessionFile } from '../../../src/domain/data/mover/repository-use.ts';
 import { moverTask } from '../../../src/domain/data/mover/task.ts';
 import { healthKey } from '../../../src/replication/points/repositories.ts';
+import { systemClock } from '../../../src/system/clock.ts';
 import { statusOf } from '../../../src/system/store/s3-errors.ts';
-import type { AwsCredentials } from '../../../src/system/store/secrets.ts';
+import { type AwsCredentials, asSecretData } from '../../../src/system/store/secrets.ts';
+import { storeOpener } from '../../../src/system/store/system-stores.ts';
 import { kubectlPath } from '../chart/helm.ts';
 import { laptop } from '../emergency/support.ts';
 import { getLab } from '../lab.ts';
@@ -105,6 +112,62 @@ describe.each(['MinIO', 'Ceph'] as const)('%s', (name) => {
     const { Retention } = await clientWith(server).getObjectRetention({ Bucket, Key: pack });
     expect(Retention?.Mode).toBe('COMPLIANCE');
     expect(((Retention?.RetainUntilDate?.getTime() ?? 0) - Date.now()) / 3_600_000).toBeCloseTo(90, 0);
+  });
+
+  test('a copy outlasts its session, once the Secret has another', async () => {
+    const scope = accessOf('renewed/files', 'Add');
+    const sessionFor = async (life: Millis) => {
+      const s3 = specOf(server, app);
+      const reader = async () =>
+        asSecretData({ accessKeyId: server.accessKeyId, secretAccessKey: server.secretAccessKey });
+      const open = storeOpener({
+        clock: systemClock,
+        random: Math.random,
+        threads: 4,
+        proxyFor: () => undefined,
+      });
+      const issued = await open({ s3 }, reader).issue?.({ ...scope, life, isUnrecorded: true }, signal);
+      if (typeof issued !== 'object') throw new Error(issued);
+      return issued.credentials;
+    };
+    const [first, second] = [await sessionFor(scope.life), await sessionFor(minutes(60))];
+    const home = mkdtempSync(join(lab.directory, 'renewal-'));
+    let hasExpired = false;
+    // The first session ends while restic holds its lock, so the same process must go on with the second.
+    const gateway = createServer((incoming, outgoing) => {
+      const { method, url = '', headers } = incoming;
+      if (hasExpired && headers['x-amz-security-token'] === first.sessionToken)
+        return void incoming
+          .resume()
+          .on('end', () => outgoing.writeHead(400).end('<Error><Code>ExpiredToken</Code></Error>'));
+      if (method === 'PUT' && url.includes('/locks/')) {
+        const { mountedAt, text } = sessionFile(second);
+        for (const pod of readdirSync(home)) writeFileSync(join(home, pod, mountedAt), text);
+        hasExpired = true;
+      }
+      const forwarded = httpRequest(`${server.endpoint}${url}`, { method, headers }, (response) =>
+        response.pipe(outgoing.writeHead(response.statusCode ?? 502, response.headers)),
+      );
+      incoming.pipe(forwarded.on('error', () => outgoing.destroy()));
+    });
+    await once(gateway.listen(0, '127.0.0.1'), 'listening');
+    onTestFinished(() => gateway.close().closeAllConnections());
+    const url = `s3:http://127.0.0.1:${numberAt(gateway.address(), 'port')}/${app}/${scope.scope.read[0].slice(0, -1)}`;
+    const connection = {
+      url,
+      password: 'right',
+      region: server.region,
+      isPathStyle: true,
+      credentials: first,
+    };
+
+    const copy = startMover(
+      { path: await pathWithRestic(), home, repository: url },
+      { kind: 'Backup', point: 'p', owner: 'u', endedHosts: [] },
+      { volume: files, task: { connection } },
+    );
+
+    expect({ ...(await copy.result()), hasExpired }).toMatchObject({ kind: 'BackedUp', hasExpired: true });
   });
 
   test('the source repairs a damaged pack that it may not delete, and the other region prunes it', async () => {

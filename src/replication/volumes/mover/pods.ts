@@ -33,15 +33,10 @@ import { waitsForConsumer } from '../../../domain/data/volumes/provisioning.ts';
 import { snapshotTimeoutOf } from '../../../domain/data/volumes/snapshots.ts';
 import { MOVER_NAMESPACE } from '../../../domain/objects/own-names.ts';
 import type { Cluster, Informer, ResourceType } from '../../../system/kube/cluster.ts';
-import { KubeError } from '../../../system/kube/errors.ts';
 import { getOne, removeOne, typeOf } from '../../../system/kube/requests.ts';
 import { PODS, PVCS } from '../../../system/kube/resource-types.ts';
-import {
-  DeadlineExceededError,
-  FINISHED,
-  waitAtMost,
-  withinDeadline,
-} from '../../../system/runtime/deadline.ts';
+import { outcomeOf } from '../../../system/request-outcome.ts';
+import { FINISHED, waitAtMost, withinDeadline } from '../../../system/runtime/deadline.ts';
 import { deferred } from '../../../system/runtime/disposal.ts';
 import type { ScenarioName } from '../../scenario.ts';
 import { storageClassNamed } from '../persistent-volumes.ts';
@@ -49,7 +44,7 @@ import { capacityOf, lastCapacityOf } from '../region-capacity.ts';
 import { createPod, followPod, notStarted } from '../task-pods.ts';
 import type { TransferId } from '../transfers.ts';
 import type { MoverAccess, MoverDeps } from './access.ts';
-import { connectionFor } from './credentials.ts';
+import { connectionFor, renewSession } from './credentials.ts';
 import { uniqueName } from './marks.ts';
 
 // Paces the loops that follow a mover Pod. A watch only ends their pauses early. They still read the Pod themselves,
@@ -215,12 +210,9 @@ export async function reportProgress(
 ): Promise<Transfer> {
   const path = `/api/v1/namespaces/${MOVER_NAMESPACE}/pods/${pod.metadata.name}/log?container=${MOVER_CONTAINER}&tailLines=1`;
   const read = (bounded: AbortSignal) => region.raw(path, bounded, { attempts: 1 });
-  const line = await withinDeadline(mover.clock, LOG_DEADLINE, signal, read).catch((error: unknown) => {
-    if (signal.aborted || !(error instanceof KubeError || error instanceof DeadlineExceededError))
-      throw error;
-    return '';
-  });
-  return publishProgress(moverProgress.safeParse(parseJson(line)).data, mover, reporting);
+  const line = await outcomeOf(withinDeadline(mover.clock, LOG_DEADLINE, signal, read), signal);
+  const progress = line.kind === 'done' ? moverProgress.safeParse(parseJson(line.value)).data : undefined;
+  return publishProgress(progress, mover, reporting);
 }
 
 export function publishProgress(
@@ -288,6 +280,7 @@ export async function runPod(
     const objection = await guard?.(signal);
     if (objection !== undefined) return failure('Interrupted', objection);
     if (run.kind === 'PodEnded') return run.result;
+    await renewSession(access, run, [job.repository, useOf(job.operation)], signal);
     if (run.kind === 'PodRunning' && reporting !== undefined)
       await reportProgress(run.pod, access, reporting, signal);
   }

@@ -16,7 +16,7 @@ import { volumeOfClaim } from '../persistent-volumes.ts';
 import { followPod, whyNotStarted } from '../task-pods.ts';
 import { type MoverAccess, type MoverDeps, moverAccess } from './access.ts';
 import { placementOf } from './backup/placement.ts';
-import { connectionFor } from './credentials.ts';
+import { connectionFor, renewSession } from './credentials.ts';
 import { moverId, moverMarks, moverSelector, uniqueName } from './marks.ts';
 import { startPod } from './pods.ts';
 import { removeMoverObjects } from './remove.ts';
@@ -30,6 +30,9 @@ const RETRIED: readonly FailureReason[] = ['Interrupted', 'Locked', 'Stalled', '
 /** It has the form of a repository's name, and is the same for all executions. */
 const runKey = ({ claim: { metadata } }: Request): string =>
   `put-back/${metadata.namespace}.${metadata.name}`;
+
+const sourceOf = ({ operation, keptIn, restic }: Request, keeper: string): string =>
+  'undo' in operation.source ? (keptIn ?? keeper) : restic.repository;
 
 /** Does the next step. @throws KubeError, StoreError */
 export async function putBack(request: Request, signal: AbortSignal): Promise<Observation> {
@@ -47,8 +50,11 @@ export async function putBack(request: Request, signal: AbortSignal): Promise<Ob
   // It would keep the volume from following the application.
   const isInTheWay =
     node !== undefined && nodes.length > 0 && !nodes.includes(node) && !isReadWriteMany(claim);
-  if (run?.kind === 'PodRunning' && !isInTheWay)
+  if (run?.kind === 'PodRunning' && !isInTheWay) {
+    await renewSession(access, run, [sourceOf(request, keeper), 'Read'], signal);
+    await renewSession(access, run, [keeper, 'Add', 'keeper'], signal);
     return { kind: 'waiting', message: `${objectKey(run.pod)} is copying`, isProgressing: true };
+  }
   if ((run?.kind === 'PodStarting' || run?.kind === 'PodOverdue') && !isInTheWay)
     return { kind: 'waiting', message: await whyNotStarted(run.pod, region, signal) };
   await removeMoverObjects(region, labelSelector, signal);
@@ -89,7 +95,7 @@ async function start(
   const seLinuxLevel = placement.seLinuxLevel ?? 's0';
   const job = {
     pod: { ...placement, name, marks, seLinuxLevel, volume: { claim: name, readOnly: false } },
-    repository: 'undo' in operation.source ? (request.keptIn ?? keeper) : restic.repository,
+    repository: sourceOf(request, keeper),
     operation: { ...operation, kind: 'PutBack' as const, keeper: toKeeper },
     timeout: snapshotTimeoutOf(request.volumes),
     bytesPerSecond: undefined,

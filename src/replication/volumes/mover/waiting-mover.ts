@@ -56,6 +56,8 @@ export class WaitingMover implements WaitingPod {
   readonly #ending = new AbortController();
   readonly #contact = Promise.withResolvers<void>();
   readonly #tasks = new Map<number, SentTask & { readonly wake: () => void }>();
+  /** The Pod, once it runs. */
+  object: KubeObject | undefined;
   #attachment: Attachment | undefined;
   #heardAt: Tick | undefined;
   #isUnwanted = false;
@@ -188,7 +190,7 @@ export class WaitingMover implements WaitingPod {
     const key = { namespace: MOVER_NAMESPACE, name: pod.metadata.name };
     const onLine = (line: string): void => this.#onLine(line);
     const attachment = await region.attach(key, { container: MOVER_CONTAINER, onLine }, signal);
-    this.#attachment = attachment;
+    [this.object, this.#attachment] = [pod, attachment];
     void attachment.closed.then(() => this.end());
     for (const since = clock.tick(); ;) {
       const sentAt = clock.tick();

@@ -263,8 +263,8 @@ async function runIfWaiting(request: Attempt, signal: AbortSignal): Promise<Move
     ...fileOperation({ ...request, readAhead: reader.ahead.get(repository)?.parent }, request.startedAt),
   };
   const task = await taskOf(access, { ...request, operation, timeout: context.timeout }, signal);
-  const reporting = reportingOf(request);
-  return runInReader(reader, { volume, task, guard: placement.guard, reporting }, access, signal);
+  const copy = { volume, repository, task, guard: placement.guard, reporting: reportingOf(request) };
+  return runInReader(reader, copy, access, signal);
 }
 
 async function run(request: Attempt, signal: AbortSignal): Promise<MoverResult | string> {

@@ -30,6 +30,7 @@ import type { PointOwner } from '../../kinds.ts';
 import { volumeOfClaim } from '../../persistent-volumes.ts';
 import type { ReadAhead, Reader } from '../../waiting-movers.ts';
 import { type MoverAccess, moverAccess } from '../access.ts';
+import { renewSession } from '../credentials.ts';
 import { moverId, moverMarks, moverSelector, repositoryFor, uniqueName } from '../marks.ts';
 import {
   bandwidthShare,
@@ -209,13 +210,14 @@ function newReader(first: ReadVolume, others: readonly ReadVolume[], access: Mov
 
 interface Copy extends Required<Pick<Watching, 'guard' | 'reporting'>> {
   readonly volume: KubeObject;
+  readonly repository: string;
   readonly task: MoverTask;
 }
 
 /** Like `runPod`. @returns undefined if the reader has ended, so that the copy needs a Pod. @throws KubeError */
 export async function runInReader(
   reader: Reader,
-  { volume, task, reporting, guard }: Copy,
+  { volume, repository, task, reporting, guard }: Copy,
   access: MoverAccess,
   signal: AbortSignal,
 ): Promise<MoverResult | undefined> {
@@ -226,7 +228,7 @@ export async function runInReader(
   const sent = pod.send({ ...task, taskId, volumeIndex }, access);
   if (sent === undefined) return undefined;
   try {
-    for (;;) {
+    for (const since = mover.clock.tick(); ;) {
       await waitAtMost(mover.clock, REPORT_EVERY, sent.answered, signal);
       // Read first, so that the guard is asked after the end of the copy.
       const [{ result }, { hasEnded }] = [sent, pod];
@@ -236,6 +238,8 @@ export async function runInReader(
       if (result?.kind === 'Failed' && result.reason === 'Interrupted') return undefined;
       if (result !== undefined || hasEnded) return result;
       publishProgress(sent.progress, mover, reporting);
+      const run = pod.object && { pod: pod.object, age: between(since, mover.clock.tick()) };
+      if (run !== undefined) await renewSession(access, run, [repository, 'Add', taskId], signal);
     }
   } finally {
     mover.transfers.end(reporting.scenario, reporting.transfer);
@@ -324,7 +328,7 @@ async function isReadingAhead(
     const refusal = await whyNotWritable(repository, mover, signal);
     if (refusal !== undefined) return warn(refusal);
     const [task, reporting] = [await taskOf(access, job, signal), { scenario: owner, transfer }];
-    const result = await runInReader(reader, { volume, task, reporting, guard }, access, signal);
+    const result = await runInReader(reader, { volume, repository, task, reporting, guard }, access, signal);
     if (result?.kind === 'BackedUp' && result.flushedAt !== undefined)
       read.parent = { snapshot: result.snapshot, rereadSince: result.flushedAt - MARGIN };
     else warn(result?.kind === 'Failed' ? result.detail : 'its mover has ended or is too old');
