@@ -21,6 +21,8 @@ export interface MaintenanceTask {
   readonly seenSince: Instant;
   /** When the last rollback ended. No execution continues a hand-over from before then. */
   readonly rolledBackAt?: Instant | undefined;
+  /** Where a prune runs. Default: in the region of the other tasks. */
+  readonly pruneIn?: Cluster | undefined;
 }
 
 export interface RestoreResult {

@@ -67,6 +67,13 @@ const DIRECTIVES: Readonly<Record<string, Directive>> = {
   'end-faults': (world) => world.faults.endActive(),
   'expect-unattended': expectUnattended,
   'expect-rpo': expectRpo,
+  /** The next prune runs in the region with this index. */
+  'expect-prune-in': async (world, [index]) => {
+    const { length } = world.prunedIn;
+    await world.until(1500, () => world.prunedIn.length > length);
+    const [actual = 'no region'] = world.prunedIn.slice(length);
+    world.judge('region-may-delete', actual !== world.regions[Number(index)]?.name && `${actual} has pruned`);
+  },
   /** Some captures in the first region, which need no new Pod if its movers wait. */
   'expect-no-new-movers': async (world) => {
     const before = world.faults.writes.length;

@@ -81,6 +81,8 @@ export class World implements Surroundings {
   meddledAt = 0;
   /** Runs the task of the last prune Pod again, as if a node that was cut off had only started it now. */
   repeatPrune: (() => void) | undefined;
+  /** The region of each prune so far. */
+  readonly prunedIn: string[] = [];
   /** How long a request waits for a busy API server. Default: not at all. */
   queueMillis: ((cluster: ModelCluster, request: HttpRequest) => number) | undefined;
   /** Called when an operator sends a write to a cluster. */
@@ -237,6 +239,7 @@ export class World implements Surroundings {
       note,
       onCopy: (...copy) => this.database.noteCopy(...copy),
       onCredentials: (task, accessKeyId, scope) => {
+        if (task === 'Forget') this.prunedIn.push(name);
         const mayDeleteData = scope?.remove?.some((start) => !/\/(locks|index|snapshots)\/$/.test(start));
         const isTooWide =
           scope === undefined ? accessKeyId !== undefined : mayDeleteData === true && task !== 'Forget';

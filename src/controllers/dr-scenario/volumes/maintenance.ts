@@ -28,6 +28,7 @@ import { isBucket } from '../../../domain/objects/point-format/store-url.ts';
 import { moves } from '../../../domain/records/journal/plan-kind.ts';
 import { hasBegun, wasRolledBack } from '../../../domain/records/journal/rollback.ts';
 import { type Observed, observedProblem } from '../../../domain/records/scenario/observed-problems.ts';
+import { wasMovePlanned } from '../../../domain/views/overview/figures.ts';
 import { type MaintenanceRequest, PointDamagedError } from '../../../replication/engine.ts';
 import { InvalidTransformsError } from '../../../replication/points/transformed-point.ts';
 import type { Maintained, RestoreResults } from '../../../replication/volume-requests.ts';
@@ -94,6 +95,8 @@ interface Request
   /** The recovery region has no cluster. Nothing is restored, and checks and prunes run in the source. */
   readonly noStandby: boolean;
   readonly movedAt: Instant;
+  /** A failover has left the standby region, perhaps because it was taken over. It only reads until a planned move. */
+  readonly isStandbySuspect: boolean;
 }
 
 export interface MaintenanceResult {
@@ -193,6 +196,7 @@ function maintenanceRequestOf(
     judged: point.sequence ?? 0,
     setAside,
     hasMoved: placement !== undefined,
+    isStandbySuspect: placement?.departure !== undefined && !wasMovePlanned(inputs.parsed.status),
     movedAt: lastMoveAt(inputs),
     rolledBackAt: latest(inputs, ({ status }) => (wasRolledBack(status) ? status.finishedAt : undefined)),
     lastExecution,
@@ -364,6 +368,9 @@ async function attempt(
   const { region } = request.spec[request.noStandby ? 'source' : 'recovery'];
   const access = deps.clusters.region(region, request.scenario);
   if (access.kind === 'unavailable') return access.message;
+  const isMoved = request.task === 'Prune' && request.isStandbySuspect;
+  const active = isMoved ? deps.clusters.region(request.spec.source.region, request.scenario) : undefined;
+  if (active?.kind === 'unavailable') return active.message;
   const pointsOf = (spec: DRScenarioSpec) => deps.points(spec, request.scenario);
   const asRestored: MaintenanceRequest['asRestored'] = (point, opening) =>
     asFailedBack(point, request, pointsOf, opening);
@@ -372,7 +379,11 @@ async function attempt(
   try {
     return await deps
       .mover(request.spec, request.scenario)
-      .maintainVolumes({ ...request, asRestored, seenSince }, access.cluster, signal);
+      .maintainVolumes(
+        { ...request, asRestored, seenSince, pruneIn: active?.cluster },
+        access.cluster,
+        signal,
+      );
   } catch (error) {
     signal.throwIfAborted();
     if (error instanceof Error && EXPECTED_ERRORS.some((type) => error instanceof type)) return error.message;

@@ -84,7 +84,8 @@ export const moverMethod: ReplicationMethod = {
   },
 
   maintain: async (volumes, context, signal) => {
-    const access = await moverAccess(context.mover, context.region, context.spec.replication.volumes, signal);
+    const region = context.pruneIn ?? context.region;
+    const access = await moverAccess(context.mover, region, context.spec.replication.volumes, signal);
     if (typeof access === 'string')
       return {
         restores: new Map(volumes.map(({ claim }) => [claim, { problem: access, isPrefilled: false }])),

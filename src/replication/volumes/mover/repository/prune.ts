@@ -1,4 +1,4 @@
-/** Removes the data of deleted recovery points from a scenario's repositories, with Pods in the recovery region. */
+/** Removes the data of deleted recovery points from a scenario's repositories. */
 import { between, seconds, toRfc3339 } from '../../../../domain/base/time.ts';
 import { explainFailure, podState } from '../../../../domain/data/mover/pod.ts';
 import {
@@ -65,8 +65,8 @@ async function pruneOne(
   const { damage, repairedAt, bytes } = await readHealth(mover.store, repository, signal);
   if (damage !== undefined) return undefined;
   // A copy may have removed its lock while this region was unreachable.
-  if (await mayHoldLock('backup', { creator, repository }, region, signal))
-    return `an earlier repair still runs in ${region.name}, and pruning waits for it`;
+  if (await mayHoldLock('backup', { creator, repository }, context.region, signal))
+    return `an earlier repair still runs in ${context.region.name}, and pruning waits for it`;
   if (!(await giveUpRemoved(mover.store, repository, { repairedAt, now: mover.clock.now() }, signal)))
     return undefined;
   const snapshots = (await snapshotsIn(mover.store, repository, signal)).slice(0, MAX_SNAPSHOTS);

@@ -62,7 +62,7 @@ test('no prune starts beside a repair that has lost its lock', async () => {
     }),
   };
 
-  const problems = await pruneRepositories(access as never, { creator } as never, signal);
+  const problems = await pruneRepositories(access as never, { creator, region } as never, signal);
 
   expect(problems).toEqual([expect.stringContaining('repair still runs in west')]);
 });
