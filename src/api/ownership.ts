@@ -48,6 +48,8 @@ export const WAS_RUNNING_ANNOTATION = 'antipode.dev/was-running';
 export const UNFENCED_ANNOTATION = 'antipode.dev/opened';
 /** On a Pod that keeps members of a database from starting, and on the objects that keep its clients away. */
 export const PLACEHOLDER_LABEL = 'antipode.dev/placeholder';
+/** On the temporary objects with which `install` checks the installation. */
+export const CHECK_LABEL = 'antipode.dev/install-check';
 /** On the objects that keep a database's clients away: the UID of the execution that has created them. */
 export const HELD_BY_LABEL = 'antipode.dev/held-by';
 /** Followed by the name of a profile. On the first PVC of a database: how far its preparation for a start has got. */

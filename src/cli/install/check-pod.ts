@@ -1,6 +1,7 @@
 /** Runs a short script in a Pod with a release's image, to show that a cluster can pull it and use a volume. */
 import { arrayAt, at, type Fields, fieldsAt, pick, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
+import { CHECK_LABEL } from '../../api/ownership.ts';
 import { OPT_OUT_ANNOTATIONS, OPT_OUT_LABELS } from '../../domain/data/mover/pod.ts';
 import { nodesFor, tolerationsFor } from '../../domain/data/volumes/scheduling.ts';
 import { PROBE_LABEL } from '../../domain/executions/dr-test/isolation-probe.ts';
@@ -11,7 +12,7 @@ import { EVENTS, NODES, PODS, SERVICE_ACCOUNTS } from '../../system/kube/resourc
 import { tolerationsIn } from '../../system/kube/tolerations.ts';
 import { ANTIPODE_VERSION } from '../../system/version.ts';
 import { InstallError } from './error.ts';
-import { CHECK_LABEL, type PlannedRelease } from './plan.ts';
+import type { PlannedRelease } from './plan.ts';
 import { sharePullSecrets } from './secrets.ts';
 import { type Run, removeAll, waitUntil } from './wait.ts';
 

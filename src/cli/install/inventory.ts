@@ -2,7 +2,7 @@
 
 import { numberAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
-import { FENCE_LABEL, KEPT_LABEL, PURPOSE_LABEL, SCENARIO_LABEL } from '../../api/ownership.ts';
+import { CHECK_LABEL, FENCE_LABEL, KEPT_LABEL, PURPOSE_LABEL, SCENARIO_LABEL } from '../../api/ownership.ts';
 import { GROUP } from '../../api/v1alpha1/common.ts';
 import { kinds } from '../../api/v1alpha1/kinds.ts';
 import { storedRegion } from '../../api/v1alpha1/stored.ts';
@@ -54,7 +54,6 @@ import {
 import { inParallel } from '../../system/runtime/parallel.ts';
 import { tokenSecret } from '../region/token.ts';
 import { InstallError } from './error.ts';
-import { CHECK_LABEL } from './plan.ts';
 import { belongsTo } from './preflight.ts';
 import { type InstalledRelease, installedManifest, isFromChart, objectsIn, revisionsOf } from './releases.ts';
 import type { Site, SiteOptions } from './sites.ts';

@@ -2,6 +2,7 @@
 
 import { arrayAt, at, definedFields, type Fields, fieldsAt, pick, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
+import { CHECK_LABEL } from '../../api/ownership.ts';
 import { GROUP, objectName } from '../../api/v1alpha1/common.ts';
 import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
 import { storedRegion } from '../../api/v1alpha1/stored.ts';
@@ -36,9 +37,6 @@ import {
   type Scoped,
   upgradeObstacle,
 } from './values.ts';
-
-/** On the temporary objects with which `install` checks the installation. */
-export const CHECK_LABEL = 'antipode.dev/install-check';
 
 export interface PlannedRelease extends ReleaseName {
   readonly installed: InstalledRelease | undefined;

@@ -1,5 +1,6 @@
 /** Applies and extends S3 Object Lock in the background, and builds the `Immutable` condition. */
 
+import { CHECK_LABEL } from '../../../api/ownership.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { ConditionUpdate } from '../../../domain/base/conditions.ts';
 import {
@@ -14,6 +15,7 @@ import {
 import { wasVerified } from '../../../domain/data/points/point-data.ts';
 import { newestFirst } from '../../../domain/data/points/point-order.ts';
 import { defaultLockPeriod } from '../../../domain/records/access/stores.ts';
+import { DEFAULT_LOCK_INTERVAL } from '../../../domain/records/scenario/defaults.ts';
 import { type KnownLocks, type LockRequest, lockPoints } from '../../../replication/points/object-lock.ts';
 import { orError } from '../../../system/runtime/deadline.ts';
 import { StoreError } from '../../../system/store/store.ts';
@@ -40,8 +42,6 @@ type ObjectLockDeps = JobQueues & Deps<'store' | 'clock'>;
 
 const RETRY_INTERVAL = seconds(30);
 const MAX_INTERVAL = minutes(60);
-/** Each run lists all versions, so the default lock does not follow every point of a short RPO. */
-const DEFAULT_INTERVAL = minutes(15);
 
 export const objectLockFeature: Feature<typeof createObjectLocks, ObjectLockResult> = {
   // After a restart, the first run renews the lock on every file.
@@ -77,6 +77,8 @@ function objectLockRequestOf(
   );
   const [newest] = points;
   if (spec?.replication.store.s3 === undefined || newest === undefined) return undefined;
+  // `install` deletes its test volume at once, which a lock would keep and bill for days.
+  if (inputs.object.metadata.labels?.[CHECK_LABEL] && !spec.replication.store.s3.objectLock) return undefined;
   const capturedAt = fromRfc3339(newest.capturedAt);
   const scenario = identityOf(inputs);
   const defaultPeriod = defaultLockPeriod(spec.replication.store, {
@@ -90,12 +92,8 @@ function createObjectLocks(deps: ObjectLockDeps): BackgroundJobs<ObjectLockReque
   return createBackgroundJobs<ObjectLockRequest, ObjectLockResult>(deps, {
     cache: {
       clock: deps.clock,
-      inputKey: ({
-        spec: {
-          replication: { store },
-        },
-        points,
-      }) => JSON.stringify([store, store.s3?.objectLock && points[0]]),
+      inputKey: ({ spec: { replication }, points }) =>
+        JSON.stringify([replication.store, replication.store.s3?.objectLock && points[0]]),
       refreshAfter: ({ refreshAfter }) => refreshAfter,
     },
     work: (request, last, signal) => lock(request, last, deps, signal),
@@ -114,11 +112,11 @@ async function lock(
   const [asked, known] = [spec.replication.store.s3?.objectLock, last?.known ?? new Map()];
   const failed = ({ message: cause }: StoreError): ObjectLockResult => {
     const message = `recovery point ${points[0]} is not locked: ${cause}. The bucket needs Object Lock enabled, and the operator needs s3:ListBucketVersions, s3:GetObjectRetention and s3:PutObjectRetention`;
-    const refreshAfter = asked === undefined ? DEFAULT_INTERVAL : RETRY_INTERVAL;
+    const refreshAfter = asked === undefined ? DEFAULT_LOCK_INTERVAL : RETRY_INTERVAL;
     return { condition: condition('Immutable', 'False', 'LockFailed', message), known, refreshAfter };
   };
   const found = asked || !history ? undefined : await orError(history(signal), StoreError, signal);
-  const unlocked = { condition: undefined, known, refreshAfter: DEFAULT_INTERVAL };
+  const unlocked = { condition: undefined, known, refreshAfter: DEFAULT_LOCK_INTERVAL };
   if (found instanceof StoreError) return last?.condition === undefined ? unlocked : failed(found);
   const settings = asked ?? (found?.lockMode && { period: request.defaultPeriod, mode: found.lockMode });
   if (settings === undefined) return { ...unlocked, refreshAfter: MAX_INTERVAL };
@@ -126,7 +124,7 @@ async function lock(
   const until = await orError(locking, StoreError, signal);
   if (until instanceof StoreError) return failed(until);
   const message = `recovery point ${points[0]}, the earlier points and their volume data are locked in ${settings.mode} mode until at least ${toRfc3339(until)}`;
-  const longest = asked === undefined ? DEFAULT_INTERVAL : MAX_INTERVAL;
+  const longest = asked === undefined ? DEFAULT_LOCK_INTERVAL : MAX_INTERVAL;
   const refreshAfter = millis(Math.min(longest, (parseDuration(settings.period) ?? 0) / 8));
   return { condition: condition('Immutable', 'True', 'PointsLocked', message), known, refreshAfter };
 }

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { aCondition } from '../../../../test/support/moves.ts';
 import { drScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { monthlyCost } from './monthly-cost.ts';
 
@@ -57,4 +58,16 @@ test('a shorter RPO needs more Pods for the same bytes', () => {
   const cost = monthlyCost(specWith('10m'), [claim], { acceptedSpec, volumes: [volume] });
   expect(cost).toMatchObject({ snapshots: 0, bytes: { uploaded: 7200, downloaded: 7200 + 30_000 } });
   expect(cost.pods).toBeGreaterThan(12 * 720);
+});
+
+test('the default lock costs listings every 15 minutes, and requests for each stored pack', () => {
+  const locked = { conditions: [aCondition('Immutable', 'True', 'PointsLocked')] };
+  const added = (bytes: number): number => {
+    const costWith = (status: object) =>
+      monthlyCost(specWith('1h'), [claim], status, new Map([[claim, bytes]]));
+    return costWith(locked).writes - costWith({}).writes;
+  };
+
+  expect(added(0)).toBeGreaterThan(40_000);
+  expect(added(1000 * 2 ** 24) - added(0)).toBeGreaterThan(1000 * 40);
 });

@@ -2,8 +2,9 @@
 
 import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { VolumeStatus } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
+import { findCondition } from '../../base/conditions.ts';
 import { sumOf } from '../../base/quantity.ts';
-import { type Millis, millis, minutes, rpoOf, seconds, tick } from '../../base/time.ts';
+import { type Millis, millis, minutes, parseDuration, rpoOf, seconds, tick } from '../../base/time.ts';
 import { BLOCK, INDEX_ENTRY } from '../../data/mover/block-image.ts';
 import { pruneIntervalOf } from '../../data/mover/repository.ts';
 import { checkPeriodOf } from '../../data/mover/rotation.ts';
@@ -12,6 +13,7 @@ import { hasSpare, requestedStrategy } from '../../data/volumes/requested-strate
 import { snapshotLimit, snapshotWaitOf } from '../../data/volumes/snapshots.ts';
 import { isCopied } from '../../data/volumes/storage.ts';
 import { pvcNameFromKey } from '../../data/volumes/unprotected.ts';
+import { DEFAULT_LOCK_HOURS, DEFAULT_LOCK_INTERVAL } from '../../records/scenario/defaults.ts';
 import { nextCapture, withinLimit } from '../protection/capture-schedule.ts';
 
 /** By price class. Deletions are free. */
@@ -54,8 +56,9 @@ const REQUESTS = {
   volumeMinute: { writes: 0.5, reads: 1 },
   minute: { writes: 0.7, reads: 1.5 },
   prune: { writes: 25, reads: 100 },
-  /** Object Lock lists the versions in every folder, and locks each new file. */
-  lock: { writes: 20, reads: 7 },
+  /** Object Lock lists the versions in every folder, and locks each new file of a point. */
+  lockRun: { writes: 14, reads: 0 },
+  lock: { writes: 6, reads: 7 },
 } as const satisfies Record<string, Requests>;
 
 /** The operator and both Pods read each index, and the operator each snapshot. */
@@ -126,11 +129,17 @@ export function monthlyCost(
   });
   const mayWait = longestWait({ kind: 'Copies', rpo: rpoOf(spec) }) !== undefined;
   const uncached = moved.filter(({ snapshotDriver }) => !mayWait || snapshotDriver !== undefined).length;
+  const stored = sum((one) => one.repositoryBytes ?? (one.bytes ?? 0) + changed(one) * RETAINED_SHARE);
+  const { objectLock } = store.s3 ?? {};
+  // Only the status shows that the bucket has the default lock. Each pack's lock is extended four times a period.
+  const isLocked = (objectLock ?? findCondition(status.conditions, 'Immutable')) !== undefined;
+  const period = parseDuration(objectLock?.period ?? '') ?? minutes(DEFAULT_LOCK_HOURS * 60);
   const requestsOf = (points: number, bytes: { up: number; down: number }): Requests => {
+    const runs = objectLock === undefined ? MONTH / DEFAULT_LOCK_INTERVAL : points;
     const total = (kind: keyof Requests, packs: number): number =>
       Math.round(
         points * (REQUESTS.point[kind] + moved.length * REQUESTS.copy[kind]) +
-          points * (store.s3?.objectLock === undefined ? 0 : REQUESTS.lock[kind]) +
+          (isLocked ? runs * REQUESTS.lockRun[kind] + points * REQUESTS.lock[kind] : 0) +
           (captures - points) * (REQUESTS.confirmation[kind] + moved.length * REQUESTS.unchangedCopy[kind]) +
           (MONTH / minutes(1)) * (REQUESTS.minute[kind] + moved.length * REQUESTS.volumeMinute[kind]) +
           prunes * REQUESTS.prune[kind] +
@@ -140,13 +149,12 @@ export function monthlyCost(
     // Each copy adds an index and a snapshot until the next prune. A mover that does not wait has none of them cached.
     const growth = (uncached * points * points * FETCHES_PER_COPY * pruneIntervalOf(wanted)) / (2 * MONTH);
     return {
-      writes: total('writes', bytes.up) + records,
+      writes: total('writes', isLocked ? 2 * bytes.up + (4 * stored * MONTH) / period : bytes.up) + records,
       reads: total('reads', bytes.down) + Math.round(growth),
     };
   };
   const { writes, reads } = requestsOf(captures, { up: uploaded, down: downloaded });
   const hourly = volumes.length === 0 ? 0 : Math.min(captures, MONTH / minutes(60));
-  const stored = sum((one) => one.repositoryBytes ?? (one.bytes ?? 0) + changed(one) * RETAINED_SHARE);
   const onIdleDisks = sum((one) => (one.bytes ?? 0) * disksOf(one));
   const areSizesKnown = moved.every(({ bytes }) => bytes !== undefined);
   return {

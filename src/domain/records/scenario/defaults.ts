@@ -6,7 +6,7 @@
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { StoreSpec } from '../../../api/v1alpha1/dr-scenario-store.ts';
 import type { MethodName } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
-import { type Millis, parseDuration } from '../../base/time.ts';
+import { type Millis, minutes, parseDuration } from '../../base/time.ts';
 import { isBucket } from '../../objects/point-format/store-url.ts';
 
 /** `strategy: Auto` means the first of these that is available. Only the mover has history and pre-filled volumes. */
@@ -17,6 +17,8 @@ export const DEFAULT_RECENT = { hourly: 24, daily: 7 } as const;
 
 /** For a bucket with Object Lock whose scenario names no period. It covers a weekend. */
 export const DEFAULT_LOCK_HOURS = 72;
+/** Each run lists all versions, so the default lock does not follow every point of a short RPO. */
+export const DEFAULT_LOCK_INTERVAL = minutes(15);
 
 /** Undefined if DR tests run only on request. */
 export const testInterval = ({ verification }: Pick<DRScenarioSpec, 'verification'>): Millis | undefined =>
