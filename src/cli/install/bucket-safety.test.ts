@@ -48,3 +48,28 @@ test('without tokens, the plan has a policy that reaches no recovery point', asy
     Resource: ['arn:aws:s3:::points/dr/antipode/volumes/*'],
   });
 });
+
+test('a token service that fails also gets the policy for a second key', async () => {
+  const failing = () => Promise.reject(new StoreError('StoreUnavailable', 'HTTP 503'));
+
+  expect((await safetyOf(failing, LOCKED)).warnings).toEqual([expect.stringMatching(/503.*s3:GetObject/)]);
+});
+
+const warningFor = async (spec: object) =>
+  (
+    await withSafety({ spec: storeSpec.parse(spec), store: undefined, newSecrets: [], warnings: [] }, signal)
+  ).warnings.join('');
+
+test('on Google, the plan has the condition for a second key', async () => {
+  expect(
+    await warningFor({ gcs: { bucket: 'points', prefix: 'dr', credentialsSecret: 'bucket' } }),
+  ).toContain('startsWith("projects/_/buckets/points/objects/dr/antipode/volumes/")');
+});
+
+test('on Azure, where every key opens the account, the plan offers only a workload identity', async () => {
+  const azure = { account: 'acme', container: 'points' };
+  const warning = await warningFor({ azure: { ...azure, credentialsSecret: 'bucket' } });
+
+  expect([warning.includes('--workload-identity'), warning.includes('second key')]).toEqual([true, false]);
+  expect(await warningFor({ azure })).toBe('');
+});

@@ -4,7 +4,7 @@ import { createFileSlots } from './file-slots.ts';
 import { filesystemStore } from './filesystem.ts';
 import { gcsStore } from './gcs.ts';
 import { type S3Deps, s3Store } from './s3.ts';
-import { StoreError } from './store.ts';
+import { type Store, StoreError } from './store.ts';
 import type { OpenStore } from './stores.ts';
 import { s3Issuer } from './system-sts.ts';
 
@@ -15,10 +15,14 @@ interface OpenerDeps extends Omit<S3Deps, 'secrets'> {
 
 export function storeOpener(deps: OpenerDeps): OpenStore {
   const slots = createFileSlots(deps.threads, deps.clock);
+  const bySecret = new Map<string, Store[]>();
   return ({ filesystem, s3, azure, gcs }, secrets) => {
     if (s3 !== undefined) {
       const store = s3Store(s3, { ...deps, secrets });
-      return s3.credentialsSecret ? { ...store, issue: s3Issuer(s3, store, { ...deps, secrets }) } : store;
+      const siblings = bySecret.getOrInsert(`${s3.endpoint} ${s3.credentialsSecret}`, []);
+      siblings.push(store);
+      const issue = s3.credentialsSecret && s3Issuer(s3, store, siblings, { ...deps, secrets });
+      return issue ? { ...store, issue } : store;
     }
     if (azure !== undefined) return azureStore(azure, { ...deps, secrets });
     if (gcs !== undefined) return gcsStore(gcs, { ...deps, secrets });

@@ -72,22 +72,21 @@ afterEach(async () => {
   await once(server, 'close');
 });
 
-/** @returns what a new process hands to a region */
-function anOperator(secondKey?: string, credentialsSecret = 'whole') {
+const clock: Clock = {
+  now: () => instant(bucket.now),
+  tick: () => tick(bucket.now),
+  sleep: async () => undefined,
+  yield: async () => undefined,
+};
+const aProcess = () => storeOpener({ clock, random: () => 0, threads: 4, proxyFor: () => undefined });
+
+/** @returns what a process, by default a new one, hands to a region */
+function anOperator(secondKey?: string, credentialsSecret = 'whole', prefix?: string, open = aProcess()) {
   const address = server.address();
   const endpoint = `http://127.0.0.1:${typeof address === 'object' ? address?.port : 0}`;
-  const s3 = s3Spec.parse({ bucket: 'points', endpoint, forcePathStyle: true, credentialsSecret });
+  const s3 = s3Spec.parse({ bucket: 'points', endpoint, forcePathStyle: true, credentialsSecret, prefix });
   const secrets = async (name: string) => ({ accessKeyId: btoa(name), secretAccessKey: btoa('secret') });
-  const clock: Clock = {
-    now: () => instant(bucket.now),
-    tick: () => tick(bucket.now),
-    sleep: async () => undefined,
-    yield: async () => undefined,
-  };
-  const store = storeOpener({ clock, random: () => 0, threads: 4, proxyFor: () => undefined })(
-    { s3 },
-    secrets,
-  );
+  const store = open({ s3 }, secrets);
   return async (request = REQUEST) => {
     const { credentials, expiresAt } = await regionCredentials(
       { store, s3, secrets, secondKey },
@@ -134,10 +133,25 @@ test.each([
   expect(await handOut()).toMatchObject({ id: 'session-1' });
 });
 
-test('an outage at the first request does not give the key away', async () => {
+test('an outage at the first request does not give the key away, and the error has the cause and the fix', async () => {
   bucket.tokenStatus = 503;
 
-  await expect(anOperator()()).rejects.toMatchObject({ code: 'StoreUnavailable' });
+  await expect(anOperator()()).rejects.toMatchObject({
+    code: 'StoreUnavailable',
+    message: expect.stringMatching(/HTTP 503.*token service.*volumes\.mover\.credentialsSecret/),
+  });
+});
+
+test('a key that was withheld for one prefix is not handed out for another', async () => {
+  await anOperator()();
+  bucket.tokenStatus = 403;
+  const restarted = aProcess();
+  anOperator(undefined, 'whole', undefined, restarted);
+
+  await expect(anOperator(undefined, 'whole', 'new', restarted)()).rejects.toMatchObject({
+    code: 'StoreUnavailable',
+  });
+  expect(await anOperator(undefined, 'other', 'new', restarted)()).toEqual({ id: 'other' });
 });
 
 test.each([400, 403, 405, 500, 503])('after a success, HTTP %i never gives the key away', async (status) => {

@@ -18,8 +18,11 @@ const ROLE = { RoleArn: 'arn:aws:iam:::role/antipode', RoleSessionName: 'antipod
 const LIMITS = [365 * 24, 7 * 24, 36, 12, 1].map((hours) => minutes(hours * 60));
 /** MinIO stores every session, so tasks share one for this long. A refusal lasts as long. */
 const REUSE = minutes(10);
+const WITHHELD =
+  "so no mover can start, because no region gets the bucket's key instead. Repair its token service (STS), or if it has none, name a second key in spec.replication.volumes.mover.credentialsSecret";
 
-export function s3Issuer(spec: S3StoreSpec, store: Store, deps: S3Deps): Issue {
+/** @param siblings the open stores with the same Secret and server. The key opens them all, so any marker binds each. */
+export function s3Issuer(spec: S3StoreSpec, store: Store, siblings: readonly Store[], deps: S3Deps): Issue {
   const [{ clock }, marker] = [deps, `${MARKERS}${spec.credentialsSecret}`];
   const answers = new Map<string, { answer: Issued | string; staleAt: number; droppedAt: number }>();
   // A recovery without the operator has no second key, so the token service must not be able to stop it.
@@ -37,13 +40,17 @@ export function s3Issuer(spec: S3StoreSpec, store: Store, deps: S3Deps): Issue {
     needsMarker = written instanceof StoreError;
     return answer;
   };
+  const isMarked = async (signal: AbortSignal): Promise<boolean> => {
+    // Another scenario's mistyped bucket must not stop this one.
+    for (const one of ability === 'Unknown' ? siblings : [])
+      if ((await orError(exists(one, marker, signal), StoreError, signal)) === true) return true;
+    return exists(store, marker, signal);
+  };
   const whyUnable = async ({ message, cause }: StoreError, signal: AbortSignal): Promise<string> => {
     if (isUsers) return message;
     const isDown = isOutage(spec, cause);
-    if (isDown ? ability !== 'Lacks' : ability === 'Issues' || (await exists(store, marker, signal))) {
-      const remedy = 'repair the token service, or set spec.replication.volumes.mover.credentialsSecret';
-      throw new StoreError('StoreUnavailable', `${message}, and no region gets its key instead: ${remedy}`);
-    }
+    if (isDown ? ability !== 'Lacks' : ability === 'Issues' || (await isMarked(signal)))
+      throw new StoreError('StoreUnavailable', `${message}, ${WITHHELD}`);
     ability = 'Lacks';
     return message;
   };
