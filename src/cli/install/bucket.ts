@@ -128,16 +128,11 @@ export async function checkBucket(
     () =>
       `${environment} differ from ${secret}, which is kept. To rotate the bucket's key, update that Secret`,
   );
-  try {
-    return { ...(await open([], `the existing ${secret}`)), warnings };
-  } catch (error) {
-    const isRejected =
-      error instanceof InstallError &&
-      error.cause instanceof StoreError &&
-      error.cause.code === 'StoreUnauthorized';
-    if (isRejected && other.length > 0) return open(other, environment);
-    throw error;
-  }
+  const kept = await orError(open([], `the existing ${secret}`), InstallError);
+  if (!(kept instanceof InstallError)) return { ...kept, warnings };
+  const isRejected = kept.cause instanceof StoreError && kept.cause.code === 'StoreUnauthorized';
+  if (isRejected && other.length > 0) return open(other, environment);
+  throw kept;
 }
 
 /** Writes and deletes one object, except in a dry run. @param source of the credentials. @throws InstallError */

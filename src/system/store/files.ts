@@ -33,18 +33,7 @@ export interface Files {
   forCleanup(): Files;
 }
 
-export interface OpenFile {
-  stat(): Promise<Stats>;
-  /** Reads the whole file. */
-  read(): Promise<Uint8Array>;
-  /** Reads a range, or as much of it as the file has. */
-  readRange(range: ByteRange): Promise<Uint8Array>;
-  /** Appends to what was written before. */
-  write(bytes: Uint8Array): Promise<void>;
-  sync(): Promise<void>;
-  /** Does not wait for an abandoned operation. In that case the file is closed when the operation returns. */
-  close(): Promise<void>;
-}
+export type OpenFile = ReturnType<typeof openFile>;
 
 export function filesOf(slots: DirectorySlots, signal: AbortSignal, timeout = METADATA_TIMEOUT): Files {
   const run = <T>(work: () => Promise<T>, more: Partial<SlotOptions<T>> = {}): Promise<T> =>
@@ -67,7 +56,7 @@ export function filesOf(slots: DirectorySlots, signal: AbortSignal, timeout = ME
   };
 }
 
-function openFile(handle: FileHandle, slots: DirectorySlots, signal: AbortSignal): OpenFile {
+function openFile(handle: FileHandle, slots: DirectorySlots, signal: AbortSignal) {
   let isAbandoned = false;
   const use = <T>(work: () => Promise<T>): Promise<T> => {
     const close = (): Promise<void> => handle.close();
@@ -80,9 +69,12 @@ function openFile(handle: FileHandle, slots: DirectorySlots, signal: AbortSignal
   return {
     stat: () => use(() => handle.stat()),
     read: () => use(() => handle.readFile({ signal })),
-    readRange: (range) => use(() => readRange(handle, range)),
-    write: (bytes) => use(() => handle.writeFile(bytes)),
+    /** Reads a range, or as much of it as the file has. */
+    readRange: (range: ByteRange) => use(() => readRange(handle, range)),
+    /** Appends to what was written before. */
+    write: (bytes: Uint8Array) => use(() => handle.writeFile(bytes)),
     sync: () => use(() => handle.sync()),
+    /** Does not wait for an abandoned operation. In that case the file is closed when the operation returns. */
     close: async () => {
       if (!isAbandoned) await closeOnce(handle, slots);
     },

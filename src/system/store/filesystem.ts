@@ -306,10 +306,7 @@ const unlinkIfExists = (files: Files, path: string): Promise<boolean> =>
 
 /** The result of an operation, or undefined if it fails with one of these codes. */
 const unless = <T>(operation: Promise<T>, ...codes: readonly string[]): Promise<T | undefined> =>
-  operation.catch((error: unknown) => {
-    if (hasCode(error, ...codes)) return undefined;
-    throw error;
-  });
+  operation.catch((error: unknown) => (hasCode(error, ...codes) ? undefined : Promise.reject(error)));
 
 /** False if the operation fails with one of these codes. Other errors are thrown. */
 async function succeeds(operation: Promise<void>, ...codes: readonly string[]): Promise<boolean> {

@@ -31,6 +31,8 @@ const UNKNOWN_ACCESS_KEY: Explanation = {
   remedy: `correct accessKeyId in the Secret of ${FIELD}.credentialsSecret`,
 };
 
+const UNEXPLAINED: Explanation = { code: 'StoreUnavailable', what: 'cannot be used', remedy: UNKNOWN_REMEDY };
+
 const WRONG_SECRET_KEY: Explanation = {
   code: 'StoreUnauthorized',
   what: 'does not accept the secret key',
@@ -283,11 +285,7 @@ export function detailOf(error: Error): string {
 /** Converts an SDK or network error to a StoreError. Store errors pass unchanged. */
 export function explainS3(error: unknown, { bucket, endpoint, encryption }: S3StoreSpec): unknown {
   if (!(error instanceof Error) || error instanceof StoreError) return error;
-  const { code, what, remedy } = explanationOf(error) ?? {
-    code: 'StoreUnavailable',
-    what: 'cannot be used',
-    remedy: UNKNOWN_REMEDY,
-  };
+  const { code, what, remedy } = explanationOf(error) ?? UNEXPLAINED;
   const where = endpoint === undefined ? `bucket ${bucket}` : `bucket ${bucket} at ${endpoint}`;
   if (error instanceof ProxyError)
     return new StoreError('StoreUnavailable', `${where} cannot be reached: ${error.message}`, {

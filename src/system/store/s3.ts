@@ -158,7 +158,7 @@ const bodyOf = (key: string, { Body, ContentLength }: GetObjectCommandOutput): P
 export function s3Store(spec: S3StoreSpec, deps: S3Deps): Store {
   const access = s3Access(spec, deps.secrets, deps.clock, deps.proxyFor);
   const { bucket, endpoint } = spec;
-  const folder = spec.prefix === undefined ? '' : `${spec.prefix}/`;
+  const folder = folderOf(spec);
   const objectOf = (key: string) => ({ Bucket: bucket, Key: folder + checkKey(key) });
   const targetOf = (key: string): Target => ({ ...objectOf(key), ...encryptionOf(spec) });
   const requestWith = requester(spec, access, deps);
@@ -208,7 +208,7 @@ export function s3Store(spec: S3StoreSpec, deps: S3Deps): Store {
       const copied = requestWith(signal)((s3, options) => s3.copyObject(copy, options));
       return (await unlessMissing(copied)) !== undefined;
     },
-    versions: s3Versions({ bucket, folder, targetOf, requestWith }),
+    versions: s3Versions(spec, requestWith),
     history: (signal) => historyOf(bucket, requestWith(signal)),
     serverEncryption: async (key, signal) =>
       (await requestWith(signal)((s3, options) => s3.headObject(objectOf(key), options)))
@@ -224,6 +224,8 @@ export function s3Store(spec: S3StoreSpec, deps: S3Deps): Store {
     },
   };
 }
+
+const folderOf = ({ prefix }: S3StoreSpec): string => (prefix === undefined ? '' : `${prefix}/`);
 
 const encryptionOf = ({ encryption }: S3StoreSpec) =>
   definedFields({ ServerSideEncryption: encryption?.algorithm, SSEKMSKeyId: encryption?.kmsKeyId });
@@ -286,14 +288,6 @@ export async function listPage(
 
 // Lists, restores and locks the object versions in an S3 bucket.
 
-export interface Bucket {
-  readonly bucket: string;
-  /** The store's prefix with its final slash, or empty. */
-  readonly folder: string;
-  readonly targetOf: (key: string) => Target;
-  readonly requestWith: (signal: AbortSignal) => Request;
-}
-
 const MODES = { Compliance: 'COMPLIANCE', Governance: 'GOVERNANCE' } as const;
 
 async function historyOf(Bucket: string, request: Request): Promise<History> {
@@ -325,11 +319,11 @@ export function writtenAt(id: string, lastModified: Date | undefined): Instant {
   return instant(digits.reduce((time, digit) => time * 32 + ULID_DIGITS.indexOf(digit), 0));
 }
 
-function s3Versions(place: Bucket): Versions {
-  const { bucket, folder, targetOf, requestWith } = place;
+function s3Versions(spec: S3StoreSpec, requestWith: UploadDeps['requestWith']): Versions {
+  const [{ bucket }, folder] = [spec, folderOf(spec)];
   const objectOf = ({ key, id }: Version) => ({ Bucket: bucket, Key: folder + key, VersionId: id });
   return {
-    list: (prefix, signal) => listVersions(place, prefix, signal),
+    list: (prefix, signal) => listVersions(spec, prefix, requestWith(signal)),
     get: (version, signal) =>
       requestWith(signal)(async (s3, options) =>
         bodyOf(version.key, await s3.getObject(objectOf(version), options)),
@@ -337,7 +331,8 @@ function s3Versions(place: Bucket): Versions {
     restore: async ({ key, id }, signal) => {
       const CopySource = `${bucket}/${folder}${key}?versionId=${encodeURIComponent(id)}`;
       // Otherwise SeaweedFS rejects the request as a copy of the object onto itself.
-      const copy = { ...targetOf(key), CopySource, MetadataDirective: 'REPLACE' } as const;
+      const target = { Bucket: bucket, Key: folder + checkKey(key), ...encryptionOf(spec) };
+      const copy = { ...target, CopySource, MetadataDirective: 'REPLACE' } as const;
       await requestWith(signal)((s3, options) => s3.copyObject(copy, options));
     },
     lock: async (version, mode, until, signal) => {
@@ -358,18 +353,15 @@ function s3Versions(place: Bucket): Versions {
   };
 }
 
-async function listVersions(
-  { bucket, folder, requestWith }: Bucket,
-  prefix: string,
-  signal: AbortSignal,
-): Promise<readonly Version[]> {
+async function listVersions(spec: S3StoreSpec, prefix: string, request: Request): Promise<Version[]> {
+  const [{ bucket }, folder] = [spec, folderOf(spec)];
   checkPrefix(prefix);
   // versitygw repeats a delete marker on the next page.
   const versions = new Map<string, Version>();
   let from: { readonly KeyMarker?: string | undefined; readonly VersionIdMarker?: string | undefined } = {};
   for (;;) {
     const input = { Bucket: bucket, Prefix: folder + prefix, ...from };
-    const page = await requestWith(signal)((s3, options) => s3.listObjectVersions(input, options));
+    const page = await request((s3, options) => s3.listObjectVersions(input, options));
     for (const entries of [page.Versions, page.DeleteMarkers])
       for (const entry of entries ?? []) {
         const { Key = '', VersionId: id = 'null', LastModified, IsLatest: isLatest = false } = entry;
