@@ -62,10 +62,10 @@ async function order(context: StepContext, signal: AbortSignal): Promise<Observa
   );
   const result = resultFor(agent.report, wanted);
   if (result === undefined) {
-    if (isUnanswered(agentPings.get(move.agent), agent.report, clock.tick()))
-      return { kind: 'failed', message: `${plan.sourceRegion} does not answer through the bucket` };
+    // An agent that is only late must find the order, because no other is written until the failover ends.
     await agent.mailbox.order({ ...wanted, token: agent.report.challenge }, signal);
-    return undefined;
+    if (!isUnanswered(agentPings.get(move.agent), agent.report, clock.tick())) return undefined;
+    return { kind: 'failed', message: `${plan.sourceRegion} does not answer through the bucket` };
   }
   const { state, message } = result;
   if (state === 'Fenced') return { kind: 'done', message };
