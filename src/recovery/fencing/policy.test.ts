@@ -36,23 +36,23 @@ it.each([
 });
 
 it.each([
-  ['a held workload', 'cache', {}, false, false],
-  ['another workload', 'web', {}, false, true],
-  ['a dry run', 'cache', {}, true, true],
-  ['a replica that the fence exempts', 'cache', { [FENCE_EXEMPT_LABEL]: 'true' }, false, true],
-])('whether the hold on leftovers admits a Pod of %s', (_, name, labels, dryRun, isAdmitted) => {
-  const side = { region: 'eu-west', namespaces: ['mq'], members: ['Deployment/mq/cache'] };
-  const object = anObject('Pod', 'mq/pod', {
-    metadata: controlledBy(anObject('ReplicaSet', `mq/${name}-5d8f7c9b4`)),
-  });
+  ['a held workload', 'held', {}, false, false],
+  ['a later workload with the same name', 'later', {}, false, true],
+  ['no workload', undefined, {}, false, true],
+  ['a dry run', 'held', {}, true, true],
+  ['a replica that the fence exempts', 'held', { [FENCE_EXEMPT_LABEL]: 'true' }, false, true],
+])('whether the hold on leftovers admits a Pod of %s', (_, uid, labels, dryRun, isAdmitted) => {
+  const [side, held] = [{ region: 'eu-west', namespaces: ['mq'] }, ['held']];
+  const metadata = uid ? controlledBy(anObject('StatefulSet', 'mq/cache', { metadata: { uid } })) : {};
+  const object = anObject('Pod', 'mq/pod', { metadata });
 
-  const [policy] = strayHold({ namespace: 'dr', name: 'mq' }, side);
+  const [policy] = strayHold({ namespace: 'dr', name: 'mq' }, side, held);
 
   const expression = textAt(arrayAt(policy, 'spec', 'validations')[0], 'expression') ?? '';
   const input = {
     object,
     request: { namespace: 'mq', dryRun },
-    variables: { labels, members: side.members },
+    variables: { labels, held },
   };
   expect(new Cel().evaluate(expression, input)).toBe(isAdmitted);
 });

@@ -124,22 +124,24 @@ export function fencePolicy(scenario: ScenarioName, placement: Placement, side: 
   };
 }
 
-/** Keeps denying the Pods and Jobs of these members once the fence is open. Their operator would undo any change to them. */
-export function strayHold(scenario: ScenarioName, { namespaces, members }: Side): readonly KubeObject[] {
+/** Denies the Pods and new workloads of these owners. By UID, so that a later resource with the same name starts. */
+export function strayHold(scenario: ScenarioName, { namespaces }: Side, uids: string[]): KubeObject[] {
   const metadata = { ...metadataOf(scenario), name: strayHoldName(scenario) };
   const message = `held by Antipode: its workload was not in the recovery point. To start it, run: ${removalCommand(scenario, strayHoldName)}`;
+  const expression = `request.dryRun || ${IS_EXEMPT} || !${OWNERS}.exists(o, o.uid in variables.held)`;
   const spec = {
     failurePolicy: 'Fail',
-    matchConstraints: matching(namespaces, [creating('', 'pods'), creating('batch', 'jobs')]),
-    variables: [{ name: 'members', expression: JSON.stringify(members) }, LABELS],
-    validations: [
-      { expression: `request.dryRun || ${IS_EXEMPT} || !(${IS_OWN})`, message, reason: 'Forbidden' },
-    ],
+    matchConstraints: matching(namespaces, [
+      creating('', 'pods'),
+      creating('batch', 'jobs', 'cronjobs'),
+      creating('apps', 'deployments', 'replicasets', 'statefulsets', 'daemonsets'),
+      creating('kubevirt.io', 'virtualmachineinstances'),
+    ]),
+    variables: [{ name: 'held', expression: JSON.stringify(uids) }, LABELS],
+    validations: [{ expression, message, reason: 'Forbidden' }],
   };
-  return [
-    { apiVersion: POLICY_API_VERSION, kind: 'ValidatingAdmissionPolicy', metadata, spec },
-    bindingOf(metadata),
-  ];
+  const policy = { apiVersion: POLICY_API_VERSION, kind: 'ValidatingAdmissionPolicy', metadata, spec };
+  return [policy, bindingOf(metadata)];
 }
 
 /** The cluster's own Pods start even if they have a member's name. */
@@ -162,6 +164,7 @@ export const fenceBinding = (scenario: ScenarioName): KubeObject => bindingOf(me
 
 const LABELS = { name: 'labels', expression: 'object.metadata.?labels.orValue({})' };
 const NAME = 'object.metadata.name';
+const OWNERS = 'object.metadata.?ownerReferences.orValue([])';
 const isMember = (kind: string, name: string): string =>
   `${kind} + '/' + request.namespace + '/' + ${name} in variables.members`;
 
@@ -195,4 +198,4 @@ const IS_OWNED_BY_MEMBER = [
 ].join(' || ');
 
 /** The CEL equivalent of `belongsTo` in src/domain/executions/fencing/pod-membership.ts. */
-const IS_OWN = `${isMember('object.kind', NAME)} || object.metadata.?ownerReferences.orValue([]).exists(o, ${IS_OWNED_BY_MEMBER})`;
+const IS_OWN = `${isMember('object.kind', NAME)} || ${OWNERS}.exists(o, ${IS_OWNED_BY_MEMBER})`;

@@ -23,8 +23,8 @@ export const useOf = (operation: MoverTask['operation']): RepositoryUse =>
   'integrity' in operation && operation.integrity === 'Repair' ? 'Repair' : USES[operation.kind];
 
 /**
- * The folders in which a writer may delete. Only a prune, which runs where the application does not, deletes data. restic
- * rebuilds the index from the packs, and the operator keeps copies of the snapshots before a repair.
+ * The folders in which a writer may delete. Only a prune deletes data. restic rebuilds the index from the packs, and
+ * the operator keeps copies of the snapshots before a repair.
  */
 const REMOVABLE = { Add: ['locks/', 'index/'], Repair: ['locks/', 'index/', 'snapshots/'], Prune: [''] };
 

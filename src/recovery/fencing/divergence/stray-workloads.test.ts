@@ -7,6 +7,7 @@ import { stopStrayWorkloads } from './stray-workloads.ts';
 
 const { signal } = new AbortController();
 const side = { region: 'eu-west', namespaces: ['shop'] };
+const apiVersion = 'a.dev/v1';
 const POLICY = 'ValidatingAdmissionPolicy.admissionregistration.k8s.io/antipode-leftovers.dr.shop';
 
 function fencedRegion() {
@@ -43,20 +44,26 @@ test.each(['StatefulSet', 'Service'])(
   'the Pods of such a custom resource with a %s are denied, until a point has it',
   async (owned) => {
     const { place, put, objects, policies } = fencedRegion();
-    const cache = anObject('Cache', 'shop/new', { apiVersion: 'a.dev/v1', metadata: { uid: 'new' } });
+    const cache = anObject('Cache', 'shop/new', { apiVersion, metadata: { uid: 'new' } });
     const metadata = controlledBy(cache);
+    const nodes = anObject('PodSet', 'shop/nodes', { apiVersion, metadata: { ...metadata, uid: 'nodes' } });
     put(
       cache,
-      anObject(owned, 'shop/new', { metadata }),
-      anObject('PodSet', 'shop/nodes', { apiVersion: 'a.dev/v1', metadata }),
+      anObject(owned, 'shop/new', { metadata: { ...metadata, uid: 'owned' } }),
+      nodes,
+      anObject('PodSet', 'shop/zone', { apiVersion, metadata: { ...controlledBy(nodes), uid: 'zone' } }),
+      anObject('PodSet', 'shop/unrelated', {
+        apiVersion,
+        metadata: controlledBy(anObject('Cache', 'shop/b', { apiVersion })),
+      }),
     );
 
     const notes = await stopStrayWorkloads(place, side, manifestOf(), signal);
 
     expect(policies()).toHaveLength(2);
     expect(at(objects.get(POLICY), 'spec', 'variables')).toContainEqual({
-      name: 'members',
-      expression: JSON.stringify([`${owned}/shop/new`, 'Cache/shop/new', 'PodSet/shop/nodes']),
+      name: 'held',
+      expression: JSON.stringify(['new', 'owned', 'nodes', 'zone']),
     });
     expect(notes).toEqual([expect.stringContaining('antipode-leftovers.dr.shop')]);
 
@@ -65,3 +72,20 @@ test.each(['StatefulSet', 'Service'])(
     expect(policies()).toEqual([]);
   },
 );
+
+test('the workload of a cluster-scoped resource is no leftover', async () => {
+  const { place, put, policies } = fencedRegion();
+  const shared = { apiVersion, kind: 'Cache', metadata: { name: 'shared', uid: 'shared' } };
+  put(anObject('StatefulSet', 'shop/proxy', { metadata: controlledBy(shared) }));
+  const get: typeof place.cluster.get = async (type, ...rest) =>
+    type.kind === 'Cache' ? shared : place.cluster.get(type, ...rest);
+
+  const notes = await stopStrayWorkloads(
+    { ...place, cluster: { ...place.cluster, get } },
+    side,
+    manifestOf(),
+    signal,
+  );
+
+  expect([notes, policies()]).toEqual([[], []]);
+});

@@ -8,9 +8,9 @@ import {
   groupOf,
   isPresent,
   type KubeObject,
+  mainOwnerOf,
   objectKey,
-  refKey,
-  refOf,
+  ownerKeys,
 } from '../../../api/object.ts';
 import { FIELD_MANAGER, isOurs, PARKED_ANNOTATION, scenarioOf } from '../../../api/ownership.ts';
 import type { Side } from '../../../api/v1alpha1/placement.ts';
@@ -22,7 +22,6 @@ import { KUBEVIRT_GROUP } from '../../../domain/objects/kubevirt/kinds.ts';
 import type { PointManifest } from '../../../domain/objects/point-format/point.ts';
 import { ownerChainOf } from '../../../replication/restore/decide-in-target.ts';
 import type { Cluster, ResourceType } from '../../../system/kube/cluster.ts';
-import { keyText } from '../../../system/kube/controller/reconciler.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
 import { listIn, MAX_PARALLEL_REQUESTS } from '../../../system/kube/requests.ts';
 import {
@@ -53,8 +52,7 @@ export async function stopStrayWorkloads(
   const [known, isMember] = [new Set([...objects, ...leftOut].map(({ key }) => key)), belongsTo(side)];
   const vms = await cluster.typeFor({ group: KUBEVIRT_GROUP, kind: 'VirtualMachine' }, signal);
   const notes: string[] = [];
-  // The objects that may own Pods, by the key of their topmost owner.
-  const held = new Map<string, KubeObject[]>();
+  const heldUids = new Set<string>();
   for (const type of vms === undefined ? TRACE_TYPES : [...TRACE_TYPES, vms])
     for (const object of await listIn(cluster, type, side, signal)) {
       const isOthers = scenarioOf(object) !== undefined && !isOurs(object, scenario);
@@ -68,15 +66,16 @@ export async function stopStrayWorkloads(
       // An operator would undo a change to what it has derived, and may delete data if its resource is scaled to zero.
       const chain = [object, ...(await ownerChainOf(cluster, object, signal))];
       const root = chain.at(-1) ?? object;
-      if (chain.some(isCustomResource) && isPresent(root) && !chain.some((one) => known.has(objectKey(one))))
-        held.getOrInsert(objectKey(root), []).push(...chain);
+      // A cluster-scoped resource serves the whole cluster, and is in no recovery point unless something needs it.
+      const isLeftover = root.metadata.namespace && isPresent(root) && chain.some(isCustomResource);
+      const { uid = '' } = root.metadata;
+      if (!isLeftover || heldUids.has(uid) || chain.some((one) => known.has(objectKey(one)))) continue;
+      heldUids.add(uid);
+      notes.push(
+        `${objectKey(root)} is not in the recovery point, so its Pods are denied in ${side.region}. Delete it unless it should run, and then run there: ${removalCommand(scenario, strayHoldName)}`,
+      );
     }
-  for (const key of held.keys())
-    notes.push(
-      `${key} is not in the recovery point, so its Pods are denied in ${side.region}. Delete it unless it should run, and then run there: ${removalCommand(scenario, strayHoldName)}`,
-    );
-  if (held.size > 0)
-    return [...notes, ...(await holdPods(place, side, [...held.values()].flat(), known, signal))];
+  if (heldUids.size > 0) return [...notes, ...(await holdPods(place, side, heldUids, known, signal))];
   // What an earlier move has held may be in this point.
   await removePolicy(cluster, strayHoldName(scenario), signal);
   return notes;
@@ -102,20 +101,21 @@ async function stop(
 async function holdPods(
   { cluster, scenario }: FenceTarget,
   side: Side,
-  held: readonly KubeObject[],
+  roots: ReadonlySet<string>,
   known: ReadonlySet<string>,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
   const types = (await cluster.discover(signal)).filter((type) => isCustom(type.group) && type.namespaced);
   // A kind that cannot be listed, for example because its conversion webhook is fenced, must not hold up the move.
-  const lists = await inParallel(types, MAX_PARALLEL_REQUESTS, (type) =>
+  const lists = await inParallel([...TRACE_TYPES, ...types], MAX_PARALLEL_REQUESTS, (type) =>
     orError(listIn(cluster, type, side, signal), KubeError, signal),
   );
-  const derived = lists
-    .flatMap((list) => (list instanceof KubeError ? [] : list))
-    .filter((one) => controllerOf(one) !== undefined && isStray(one, belongsTo(side), known));
-  const members = [...held, ...derived].map(({ kind, metadata }) => `${kind}/${keyText(metadata)}`);
-  for (const object of strayHold(scenario, { ...side, members: [...new Set(members)] }))
+  const all = lists.flatMap((list) => (list instanceof KubeError ? [] : list));
+  const byOwner = Map.groupBy(all, (one) => (known.has(objectKey(one)) ? undefined : mainOwnerOf(one)?.uid));
+  const uids = new Set(roots);
+  // The loop also visits what it adds.
+  for (const uid of uids) for (const one of byOwner.get(uid) ?? []) uids.add(one.metadata.uid ?? '');
+  for (const object of strayHold(scenario, side, [...uids]))
     await cluster.apply(object, { fieldManager: FIELD_MANAGER, force: true }, signal);
   const error = lists.find((list) => list instanceof KubeError);
   return error === undefined ? [] : [`some Pods of these resources may start all the same: ${error.message}`];
@@ -131,10 +131,6 @@ function isStray(
   const owner = controllerOf(object);
   if (owner === undefined) return object.kind !== 'Service' && isMember(object);
   // Built-in controllers are stopped themselves.
-  const group = groupOf(owner.apiVersion);
-  return (
-    isCustom(group) &&
-    isMember(object) &&
-    !known.has(refKey({ ...refOf(object), group, kind: owner.kind, name: owner.name }))
-  );
+  if (!isCustom(groupOf(owner.apiVersion))) return false;
+  return isMember(object) && !ownerKeys(object, owner).some((key) => known.has(key));
 }
