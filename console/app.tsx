@@ -18,6 +18,13 @@ import { State } from './parts/state.tsx';
 import { clock } from './parts/timestamp.ts';
 import { type Route, routeOf } from './route.ts';
 
+/** Keeps the listener of the first render. */
+const useWindowEvent = (type: keyof WindowEventMap, listener: () => void): void =>
+  useEffect(() => {
+    addEventListener(type, listener);
+    return () => removeEventListener(type, listener);
+  }, []);
+
 /**
  * Moves the focus to the heading after navigation, as a full page load would. If the content arrives later with
  * another heading, the focus follows it, unless the user has interacted with the page in the meantime.
@@ -26,17 +33,9 @@ import { type Route, routeOf } from './route.ts';
 function useHeading(place: string): void {
   const before = useRef(place);
   const isWanted = useRef(false);
-  useEffect(() => {
-    const leave = (): void => {
-      isWanted.current = false;
-    };
-    addEventListener('keydown', leave);
-    addEventListener('pointerdown', leave);
-    return () => {
-      removeEventListener('keydown', leave);
-      removeEventListener('pointerdown', leave);
-    };
-  }, []);
+  const leave = () => (isWanted.current = false);
+  useWindowEvent('keydown', leave);
+  useWindowEvent('pointerdown', leave);
   // Runs after every render, because any render may replace the heading.
   useEffect(() => {
     const isNew = before.current !== place;
@@ -137,11 +136,7 @@ const pageAddress = (hash: string): string => (hash || '#/').replace('/failover/
 /** The URL hash is the only navigation state. */
 function useRoute(): Route {
   const [hash, setHash] = useState(location.hash);
-  useEffect(() => {
-    const changed = (): void => setHash(location.hash);
-    addEventListener('hashchange', changed);
-    return () => removeEventListener('hashchange', changed);
-  }, []);
+  useWindowEvent('hashchange', () => setHash(location.hash));
   useHeading(pageAddress(hash));
   return routeOf(hash);
 }

@@ -5,20 +5,12 @@ import { LiveContext } from './live/use-live.ts';
 import { watchTiming } from './live/watch-timing.ts';
 import { live } from './live/world.ts';
 
-const sleep = (millis: number, signal: AbortSignal): Promise<void> =>
-  new Promise((resolve) => {
-    const timer = setTimeout(resolve, millis);
-    signal.addEventListener('abort', () => {
-      clearTimeout(timer);
-      resolve();
-    });
-  });
-
+// The console runs until its tab is closed, so nothing aborts a sleep.
 const lifetime = new AbortController();
 const deps = {
   // With caching enabled, a browser holds a watch until an identical watch in another tab has ended.
   fetch: (path: string, init?: RequestInit) => fetch(path, { ...init, cache: 'no-store' }),
-  sleep,
+  sleep: (millis: number) => new Promise<void>((resolve) => setTimeout(resolve, millis)),
   watchTiming: watchTiming(),
   tick: () => performance.now(),
 };

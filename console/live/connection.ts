@@ -4,7 +4,7 @@
  */
 import { type Instant, instant } from '../../src/domain/base/time.ts';
 import { type FollowDeps } from './list-watch.ts';
-import { answered, messageOf, RefusedError, timeOf } from './requests.ts';
+import { answered, messageOf, RefusedError, timeOf, withTimeout } from './requests.ts';
 
 export interface ConnectionLoss {
   /** The console's own server, or the cluster behind it. */
@@ -39,9 +39,7 @@ export function monitorConnection(
     const startedAt = deps.tick();
     let response: Response | undefined;
     try {
-      response = await deps.fetch(path, {
-        signal: AbortSignal.any([signal, AbortSignal.timeout(POLL_INTERVAL)]),
-      });
+      response = await withTimeout(deps.fetch, POLL_INTERVAL, signal)(path);
       syncClock(response);
       await answered(response);
       lost = undefined;

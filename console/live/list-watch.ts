@@ -3,7 +3,7 @@
  * that version has expired.
  */
 import { z } from 'zod';
-import { answered, type Fetch, messageOf, RefusedError } from './requests.ts';
+import { answered, type Fetch, messageOf, RefusedError, withTimeout } from './requests.ts';
 import type { WatchTiming } from './watch-timing.ts';
 
 export const item = z.object({
@@ -103,9 +103,7 @@ async function listAll(
   { fetch }: FollowDeps,
   signal: AbortSignal,
 ): Promise<string> {
-  const response = await answered(
-    await fetch(path, { signal: AbortSignal.any([signal, AbortSignal.timeout(RESPONSE_TIMEOUT)]) }),
-  );
+  const response = await answered(await withTimeout(fetch, RESPONSE_TIMEOUT, signal)(path));
   const { items, metadata } = list.parse(await response.json());
   to.replaced(items);
   to.interrupted(undefined);

@@ -6,7 +6,7 @@ import { z } from 'zod';
 import { type Liveness, leasesToRead, livenessOf } from '../../src/domain/executions/liveness/liveness.ts';
 import type { FollowDeps } from './list-watch.ts';
 import { isAllowed } from './permissions.ts';
-import { API, answered, type Fetch, timeOf } from './requests.ts';
+import { API, answered, type Fetch, timeOf, withTimeout } from './requests.ts';
 
 const POLL_INTERVAL = 5000;
 /** Scenarios are large, and show a stopped operator only after minutes. */
@@ -31,8 +31,7 @@ export async function monitorOperator(
   signal: AbortSignal,
   report: (liveness: Liveness) => void,
 ): Promise<void> {
-  const fetch: Fetch = (path, init) =>
-    deps.fetch(path, { ...init, signal: AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT)]) });
+  const fetch = withTimeout(deps.fetch, TIMEOUT, signal);
   const readLease = leaseReader(fetch);
   let liveness = UNKNOWN;
   while (!signal.aborted) {

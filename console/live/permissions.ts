@@ -1,18 +1,13 @@
 /** Asks the API server who the user is, and checks each RBAC permission while a page needs it. */
 import { z } from 'zod';
 import { textAt } from '../../src/api/fields.ts';
-import { type Fetch, lacksPermission, messageOf, post } from './requests.ts';
+import { type Fetch, lacksPermission, messageOf, post, withTimeout } from './requests.ts';
 
 const review = z.object({ status: z.object({ allowed: z.boolean() }) });
 const PATH = '/api/kube/apis/authorization.k8s.io/v1/selfsubjectaccessreviews';
 
 export type Permission =
   `${'create' | 'patch'} ${'DRExecutions' | 'DRScenarios'}` | 'list DRScenarios' | 'patch RecoveryPoints';
-
-const withTimeout =
-  (fetch: Fetch, millis: number): Fetch =>
-  (path, init) =>
-    fetch(path, { ...init, signal: AbortSignal.timeout(millis) });
 
 /** @throws RefusedError */
 export async function isAllowed(

@@ -1,11 +1,17 @@
 /** Requests to the console's server, which forwards them to the API server with the user's own credentials. */
 import { z } from 'zod';
+import { parseJson } from '../../src/api/fields.ts';
 import { API_VERSION } from '../../src/api/v1alpha1/common.ts';
 import { fromRfc3339, type Instant } from '../../src/domain/base/time.ts';
 
 export const API = `/api/kube/apis/${API_VERSION}`;
 
 export type Fetch = (path: string, init?: RequestInit) => Promise<Response>;
+
+export const withTimeout =
+  (fetch: Fetch, millis: number, ...signals: AbortSignal[]): Fetch =>
+  (path, init) =>
+    fetch(path, { ...init, signal: AbortSignal.any([...signals, AbortSignal.timeout(millis)]) });
 
 /** An error response from the API server or a proxy, with the message of that response. */
 export class RefusedError extends Error {
@@ -30,12 +36,10 @@ export async function answered(response: Response): Promise<Response> {
 }
 
 function refusalIn(text: string): Partial<z.infer<typeof refusal>> {
-  try {
-    return refusal.safeParse(JSON.parse(text)).data ?? {};
-  } catch {
-    // A proxy's error page says no more than its status.
-    return /^\s*(<|$)/.test(text) ? {} : { message: text.trim().slice(0, 500) };
-  }
+  const value = parseJson(text);
+  if (value !== undefined) return refusal.safeParse(value).data ?? {};
+  // A proxy's error page says no more than its status.
+  return /^\s*(<|$)/.test(text) ? {} : { message: text.trim().slice(0, 500) };
 }
 
 /** The server's time, which is used because the device's clock may be wrong. */

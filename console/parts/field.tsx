@@ -10,22 +10,25 @@ export const described = (id: string, problem: string | undefined) => ({
   'aria-describedby': `${id}-help ${id}-problem`,
 });
 
-interface Props {
+export interface FieldProps {
   readonly id: string;
   readonly label: string;
-  readonly help?: string;
+  readonly help: string;
   readonly problem: string | undefined;
-  readonly children: ComponentChildren;
 }
 
-export const Field = ({ id, label, help, problem, children }: Props) => (
+export const Field = ({
+  id,
+  label,
+  help,
+  problem,
+  children,
+}: FieldProps & { children: ComponentChildren }) => (
   <div class="field">
     <label for={id}>{label}</label>
-    {help !== undefined && (
-      <span id={`${id}-help`} class="quiet">
-        {help}
-      </span>
-    )}
+    <span id={`${id}-help`} class="quiet">
+      {help}
+    </span>
     {children}
     <Problem id={id} text={problem} />
   </div>

@@ -15,7 +15,7 @@ afterEach(async () => {
 async function listenOn(text: string): Promise<RunningServer> {
   const listen = parseListen(text);
   if (listen === undefined) throw new Error(`${text} is no address`);
-  const server = await serve(listenHttp, listen, { missing: () => [] }, createMetrics(manualClock()));
+  const server = await serve(listenHttp, listen, () => [], createMetrics(manualClock()));
   running.push(server);
   return server;
 }

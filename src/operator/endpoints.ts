@@ -2,10 +2,8 @@
 import type { Metrics } from '../reporting/metrics/metrics.ts';
 import { type Listen, type ListenAddress, listenText } from '../system/server/listen.ts';
 
-export interface Health {
-  /** What this replica is still waiting for. Empty when it is ready. */
-  missing(): readonly string[];
-}
+/** What this replica is still waiting for. Empty when it is ready. */
+type Missing = () => readonly string[];
 
 export interface RunningServer {
   readonly address: string;
@@ -19,11 +17,11 @@ export interface RunningServer {
 export async function serve(
   listen: Listen,
   address: ListenAddress,
-  health: Health,
+  missing: Missing,
   metrics: Metrics,
 ): Promise<RunningServer> {
   const listener = await listen(address, (path, respond) => {
-    handleRequest(path, health, metrics).then(
+    handleRequest(path, missing, metrics).then(
       ({ status, contentType, body }) => respond(status, contentType).end(body),
       (error: unknown) => respond(500, 'text/plain').end(String(error)),
     );
@@ -43,15 +41,15 @@ const plain = (status: number, body: string): Reply => ({
   body: `${body}\n`,
 });
 
-async function handleRequest(path: string, health: Health, metrics: Metrics): Promise<Reply> {
+async function handleRequest(path: string, missing: Missing, metrics: Metrics): Promise<Reply> {
   const [route = '/'] = path.split('?');
   switch (route) {
     case '/healthz':
       // Responding is the whole check: only a hung process fails it.
       return plain(200, 'ok');
     case '/readyz': {
-      const missing = health.missing();
-      return missing.length === 0 ? plain(200, 'ok') : plain(503, `not ready: ${missing.join('; ')}`);
+      const awaited = missing();
+      return awaited.length === 0 ? plain(200, 'ok') : plain(503, `not ready: ${awaited.join('; ')}`);
     }
     case '/metrics':
       return { status: 200, ...(await metrics.render()) };

@@ -34,6 +34,7 @@ import { createReadCache } from '../system/kube/watch/read-cache.ts';
 import { proberFor } from '../system/probes/prober.ts';
 import type { BackoffPolicy } from '../system/runtime/backoff.ts';
 import { linkAbort } from '../system/runtime/deadline.ts';
+import { closing } from '../system/runtime/disposal.ts';
 import { createWriteGuard } from '../system/write-guard.ts';
 import { serve } from './endpoints.ts';
 import type { Options } from './options.ts';
@@ -83,7 +84,7 @@ export async function runOperator(
   });
   // A replica that is not the leader has nothing to sync, so it is ready immediately.
   const missing = new Set<string>();
-  const server = await serve(outside.listen, options.listen, { missing: () => [...missing] }, metrics);
+  const server = await serve(outside.listen, options.listen, () => [...missing], metrics);
   log.info({ listen: server.address, objective: objective.server }, 'started');
   const election = {
     lock: leaseLock(objective, { namespace: options.namespace, name: leaseNameOf(options.sharding.own) }),
@@ -120,27 +121,15 @@ export async function runAgent(
   ambient: Ambient,
   signal: AbortSignal,
 ): Promise<number> {
-  const {
-    clock,
-    random,
-    log,
-    outside: { openPool, openStore },
-  } = ambient;
-  const cluster = createCluster(connection, {
-    name: 'this region',
-    clock,
-    random,
-    log,
-    observer: unobservedClient,
-    openPool,
-  });
+  const { clock, random, log } = ambient;
+  const { openPool, openStore } = ambient.outside;
+  const client = { clock, random, log, observer: unobservedClient, openPool };
+  await using cluster = closing(createCluster(connection, { ...client, name: 'this region' }));
   try {
     return await runFenceAgent({ ...ambient, cluster, openStore, platforms: platformReads(clock) }, signal);
   } catch (error) {
     if (!signal.aborted) throw error;
     return 0;
-  } finally {
-    await cluster.close();
   }
 }
 

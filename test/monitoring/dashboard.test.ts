@@ -37,12 +37,7 @@ beforeAll(async () => {
     metrics.work();
     return metrics.render();
   };
-  operator = await serve(
-    listenHttp,
-    { host: '127.0.0.1', port: 0 },
-    { missing: () => [] },
-    { ...metrics, render },
-  );
+  operator = await serve(listenHttp, { host: '127.0.0.1', port: 0 }, () => [], { ...metrics, render });
   prometheus = await startPrometheus({
     target: operator.address,
     rules: join(FILES, 'alerts.yaml'),

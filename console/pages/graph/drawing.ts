@@ -25,24 +25,16 @@ export interface Drawing extends Pick<Area, 'width' | 'height'> {
 export const BOX = { width: 176, height: 42 } as const;
 
 /** An SVG path from the right side of `from` to the left side of `to`. @param past waypoints around other boxes */
-export const link = (from: Area, to: Area, past: readonly Spot[] = []): string =>
-  curve([
-    { x: from.x + from.width, y: from.y + from.height / 2 },
-    ...past,
-    { x: to.x, y: to.y + to.height / 2 },
-  ]);
-
-/** The curve is horizontal at each point, so it has no corners. */
-const curve = ([first, ...rest]: readonly Spot[]): string =>
-  first === undefined
-    ? ''
-    : rest.reduce(
-        ({ path, from }, to) => {
-          const middle = (from.x + to.x) / 2;
-          return { path: `${path}C${middle},${from.y} ${middle},${to.y} ${to.x},${to.y}`, from: to };
-        },
-        { path: `M${first.x},${first.y}`, from: first },
-      ).path;
+export function link(from: Area, to: Area, past: readonly Spot[] = []): string {
+  const start: Spot = { x: from.x + from.width, y: from.y + from.height / 2 };
+  // The curve is horizontal at each point, so it has no corners.
+  const curves = [...past, { x: to.x, y: to.y + to.height / 2 }].map(({ x, y }, i) => {
+    const before = past[i - 1] ?? start;
+    const middle = (before.x + x) / 2;
+    return `C${middle},${before.y} ${middle},${y} ${x},${y}`;
+  });
+  return `M${start.x},${start.y}${curves.join('')}`;
+}
 
 const DIRECTIONS: Readonly<Partial<Record<string, readonly [x: number, y: number]>>> = {
   ArrowRight: [1, 0],

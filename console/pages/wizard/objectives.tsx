@@ -1,6 +1,6 @@
 /** Step 1 of the wizard: the objectives and the regions. */
 import type { RegionObject } from '../../../src/domain/records/scenario/facts.ts';
-import { described, Field, NO_CHOICE, Select } from '../../parts/field.tsx';
+import { described, Field, type FieldProps, NO_CHOICE, Select } from '../../parts/field.tsx';
 import { type Amount, UNITS, type Unit } from './amount.ts';
 import { eligible, type Form, type Problems } from './form.ts';
 
@@ -68,13 +68,9 @@ export function Objectives({ regions, isNew, ...step }: Props) {
   );
 }
 
-interface InputProps<Value> {
-  readonly id: string;
-  readonly label: string;
-  readonly help: string;
+interface InputProps<Value> extends FieldProps {
   readonly value: Value;
   readonly onValue: (value: Value) => void;
-  readonly problem: string | undefined;
 }
 
 type NameProps = StepProps & { readonly id: 'name' | 'namespace' } & Record<'label' | 'help', string>;

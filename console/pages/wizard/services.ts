@@ -12,8 +12,6 @@ export interface Service {
   /** The ID of the unit. */
   readonly id: string;
   readonly group: Group;
-  /** The objects of the unit, which are included or excluded together. */
-  readonly objects: readonly string[];
 }
 export type Group = 'Workloads' | 'Custom resources' | 'Volumes';
 export const GROUPS: readonly Group[] = ['Workloads', 'Custom resources', 'Volumes'];
@@ -41,9 +39,9 @@ function groupOf(id: string): Group | undefined {
 
 /** By namespace, each sorted by name. */
 export function servicesIn({ units }: Pick<GraphRecord, 'units'>): ReadonlyMap<string, readonly Service[]> {
-  const services = units.flatMap(({ id, objects }): readonly Service[] => {
+  const services = units.flatMap(({ id }): readonly Service[] => {
     const group = groupOf(id);
-    return group === undefined ? [] : [{ id, group, objects }];
+    return group === undefined ? [] : [{ id, group }];
   });
   const byName = services.toSorted((a, b) => partsOf(a.id).name.localeCompare(partsOf(b.id).name));
   return Map.groupBy(byName, ({ id }) => partsOf(id).namespace);

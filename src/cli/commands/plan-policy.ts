@@ -9,6 +9,7 @@ import { storedRegion } from '../../api/v1alpha1/stored.ts';
 import { type Gathered, gatherPolicy, type PolicyInputs } from '../../controllers/dr-policy/gather.ts';
 import { parsedScenarios } from '../../controllers/region-order.ts';
 import { resourceOf } from '../../controllers/resources.ts';
+import { alike } from '../../domain/base/alike.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
 import { retentionProblem } from '../../domain/data/points/retention.ts';
 import { type MonthlyCost, monthlyCost } from '../../domain/executions/feasibility/monthly-cost.ts';
@@ -212,13 +213,10 @@ const MAX_NAMES = 50;
 
 function planText({ policy, isNew, spec, scenarios, unselected, monthly }: PolicyPlan, style: Style): string {
   const groups = Object.entries(ACTIONS).flatMap(([action, heading]) => {
-    const alike = Map.groupBy(
-      scenarios.filter((one) => one.action === action),
-      (one) => JSON.stringify([one.spec, one.messages]),
-    );
-    return [...alike.values()].map((group) => {
+    const matching = scenarios.filter((one) => one.action === action);
+    return alike(matching, (one) => [one.spec, one.messages]).map((group) => {
       const names = group.map(({ name }) => name);
-      const { spec: changes = [], messages = [] } = group[0] ?? {};
+      const [{ spec: changes, messages }] = group;
       return [
         `${style.bold(`${heading} (${names.length}):`)} ${firstFew(names, MAX_NAMES)}`,
         ...specSection(changes, style).slice(1),

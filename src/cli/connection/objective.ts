@@ -23,19 +23,13 @@ interface KubeconfigFile {
 }
 
 /** The entries by name. Their file paths are absolute. */
-export interface MergedKubeconfig {
-  readonly current: string | undefined;
-  readonly contexts: ReadonlyMap<string, Fields>;
-  readonly clusters: ReadonlyMap<string, Fields>;
-  readonly users: ReadonlyMap<string, Fields>;
-}
 
 const PATH_FIELDS = ['certificate-authority', 'client-certificate', 'client-key', 'tokenFile', 'token-file'];
 
 /**
  * Merges kubeconfig files as kubectl does: the first file that sets the current context, or defines a name, wins.
  */
-function mergeKubeconfigs(files: readonly KubeconfigFile[]): MergedKubeconfig {
+function mergeKubeconfigs(files: readonly KubeconfigFile[]) {
   const entriesOf = (kind: 'context' | 'cluster' | 'user') => {
     const entries = new Map<string, Fields>();
     for (const { path, document } of files)

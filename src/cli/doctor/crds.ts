@@ -5,7 +5,7 @@ import { crdMismatch, readCrds } from '../../controllers/crd-versions.ts';
 import { counted } from '../../domain/base/first-few.ts';
 import { conditionOf } from '../../domain/objects/status.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
-import { type Finding, good } from './finding.ts';
+import { type Finding, finding, good } from './finding.ts';
 
 const ABOUT = 'definitions';
 const INSTALL = "upgrade the operator's Helm chart, which installs the CRDs";
@@ -18,13 +18,10 @@ export async function checkCrds(objective: Cluster, signal: AbortSignal): Promis
 }
 
 function checkCrd(name: string, installed: KubeObject | undefined): Finding | undefined {
-  if (installed === undefined)
-    return { state: 'Wrong', about: ABOUT, message: `${name} is not installed`, remedy: INSTALL };
-  if (conditionOf(installed, 'Established')?.status !== 'True') {
-    const remedy = `see kubectl describe crd ${name}`;
-    return { state: 'Wrong', about: ABOUT, message: `${name} is not established`, remedy };
-  }
+  if (installed === undefined) return finding('Wrong', ABOUT, `${name} is not installed`, INSTALL);
+  if (conditionOf(installed, 'Established')?.status !== 'True')
+    return finding('Wrong', ABOUT, `${name} is not established`, `see kubectl describe crd ${name}`);
   const message = crdMismatch(installed);
   const remedy = `use the matching CLI, or ${INSTALL}`;
-  return message === undefined ? undefined : { state: 'Wrong', about: ABOUT, message, remedy };
+  return message === undefined ? undefined : finding('Wrong', ABOUT, message, remedy);
 }

@@ -22,19 +22,16 @@ export async function checkRecoveryKey(
   if (typeof copy === 'string') return result('Wrong', copy);
   const installed = (await readInstalledKey(objective, namespace, cli.signal))?.keyring;
   if (typeof installed === 'string') return result('Wrong', installed);
+  const remedy = `${cli.name} key ${file === undefined ? 'create recovery.key' : `install ${file}`}`;
   if (installed === undefined)
     return result(
       file === undefined ? 'Look' : 'Wrong',
       'none is installed, so no recovery point is captured until the operator can create one',
-      file === undefined ? `${cli.name} key create recovery.key` : `${cli.name} key install ${file}`,
+      remedy,
     );
   const { id } = installed.keys[0];
   if (installed.unsaved !== undefined && (copy === undefined || missingKeys(installed, copy).length === 0))
-    return result(
-      'Look',
-      `nobody has confirmed a copy of ${id}, which the operator created`,
-      file === undefined ? `${cli.name} key create recovery.key` : `${cli.name} key install ${file}`,
-    );
+    return result('Look', `nobody has confirmed a copy of ${id}, which the operator created`, remedy);
   if (copy === undefined) return [good(ABOUT, `${id} is installed; check your copy of it with --key FILE`)];
   const missing = missingKeys(installed, copy);
   return missing.length === 0

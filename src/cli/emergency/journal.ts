@@ -10,11 +10,12 @@ import { drExecutionSpec, drExecutionStatus } from '../../api/v1alpha1/dr-execut
 import { drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
 import { subjectOf } from '../../domain/records/journal/step-kinds.ts';
-import { liveObjects } from '../../recovery/fencing/divergence/leftover-objects.ts';
+import { missingAmong } from '../../recovery/pvc-restore/preflight.ts';
 import type { ScenarioName } from '../../replication/scenario.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { createIfAbsent } from '../../system/kube/requests.ts';
 import { NAMESPACES, SECRETS } from '../../system/kube/resource-types.ts';
+import { namespaceObject } from '../install/plan-text.ts';
 
 const successor = z.object({ namespace: z.string(), name: z.string(), spec: drScenarioSpec });
 /** The scenario that protects the application where it was recovered. */
@@ -64,11 +65,7 @@ export async function openJournal(
         data: { [FIELD]: gzipSync(JSON.stringify(execution)).toString('base64') },
       };
       if (stored === undefined && (await cluster.get(NAMESPACES, { name: namespace }, saving)) === undefined)
-        await createIfAbsent(
-          { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } },
-          cluster,
-          saving,
-        );
+        await createIfAbsent(namespaceObject(namespace), cluster, saving);
       stored = await (stored === undefined
         ? cluster.create(secret, saving)
         : cluster.replace(secret, saving));
@@ -163,9 +160,5 @@ export async function missingObjects(
     .filter(({ kind, phase }) => kind === 'Restore' && phase === 'Succeeded')
     .map(subjectOf)
     .filter((key) => LASTING.test(key));
-  const live = await liveObjects(cluster, restored, signal);
-  const present = new Set(
-    live.flatMap(({ key, object }) => (object.metadata.deletionTimestamp === undefined ? [key] : [])),
-  );
-  return restored.filter((key) => !present.has(key));
+  return missingAmong(cluster, restored, signal);
 }

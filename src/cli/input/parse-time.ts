@@ -1,5 +1,5 @@
 /** Reads the times and durations that users type or paste from logs. Ambiguous text is refused, never guessed. */
-import { InvalidArgumentError } from 'commander';
+import { InvalidArgumentError, Option } from 'commander';
 import {
   formatDuration,
   fromRfc3339,
@@ -37,12 +37,17 @@ function lengthOf(text: string): Millis | undefined {
 }
 
 /** @throws InvalidArgumentError */
-export function parseLength(text: string): Millis {
+function parseLength(text: string): Millis {
   const length = lengthOf(text.trim());
   if (length === undefined)
     throw new InvalidArgumentError(`It must be a duration, such as 90s or 5m. ${NO_MONTHS}`);
   return length;
 }
+
+export const timeoutOption = (awaited: string, defaultMinutes: number): Option =>
+  new Option('--timeout <duration>', `how long to wait for ${awaited}`)
+    .argParser(parseLength)
+    .default(minutes(defaultMinutes), `${defaultMinutes}m`);
 
 /** Converts a duration to the notation of specs. Other text is left for the spec's validation to refuse. */
 export function specDuration(text: string): string {

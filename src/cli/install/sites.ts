@@ -1,17 +1,18 @@
 /** Connects to the clusters of an installation, and checks that they are distinct and that the user administers them. */
 import { type Command, Option } from 'commander';
 import { firstFew } from '../../domain/base/first-few.ts';
-import { type Millis, minutes } from '../../domain/base/time.ts';
+import { type Millis } from '../../domain/base/time.ts';
 import { isAllowed } from '../../recovery/fencing/rbac.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { readClusterUid } from '../../system/kube/cluster-uid.ts';
 import { ADMISSION_POLICIES, CRDS, NAMESPACES, PODS, SECRETS } from '../../system/kube/resource-types.ts';
+import { closing } from '../../system/runtime/disposal.ts';
 import type { YesOption } from '../commands/confirm.ts';
 import { type ClusterOptions, chooseConnection } from '../connection/objective.ts';
 import { restrictedClient } from '../connection/restricted-client.ts';
 import { operatorNamespaceOption, repeated, withImpersonationOptions } from '../connection/with-objective.ts';
 import type { CliContext } from '../context.ts';
-import { parseLength } from '../input/parse-time.ts';
+import { timeoutOption } from '../input/parse-time.ts';
 import { type Outcome, problem } from '../output/outcome.ts';
 import { InstallError } from './error.ts';
 import type { Run } from './wait.ts';
@@ -68,11 +69,7 @@ export const withObjectiveOptions = (command: Command): Command =>
     )
     .option('--dry-run', 'show the plan, and change nothing')
     .option('--yes', 'skip the confirmation prompts; required without a terminal')
-    .addOption(
-      new Option('--timeout <duration>', 'how long to wait for each step')
-        .argParser(parseLength)
-        .default(minutes(10), '10m'),
-    );
+    .addOption(timeoutOption('each step', 10));
 
 /** The objective cluster comes first, and the source last. An InstallError becomes the outcome. */
 export async function withSites(
@@ -80,15 +77,14 @@ export async function withSites(
   cli: CliContext,
   use: (objective: Site, others: readonly Site[], run: Run) => Promise<Outcome>,
 ): Promise<Outcome> {
-  const clients: Cluster[] = [];
+  await using clients = new AsyncDisposableStack();
   const open = async (role: Site['role'], text: string | undefined): Promise<Site> => {
     if (text === '') throw new InstallError(`--${role} is empty: pass a context of your kubeconfig`);
     const [, givenName, wanted = text] = /^([^=]+)=(.+)$/.exec(text ?? '') ?? [];
     const chosen = await chooseConnection({ ...options, ...cli, context: wanted }, cli.clock.now());
     if (chosen.kind === 'problem') throw new InstallError(`--${role}: ${chosen.message}`);
     const { context } = chosen;
-    const client = cli.connect(chosen.connection, context);
-    clients.push(client);
+    const client = clients.use(closing(cli.connect(chosen.connection, context)));
     if (options.print === undefined) await checkPermissions(client, role, cli.signal);
     const cluster = options.dryRun || options.print !== undefined ? restrictedClient(client) : client;
     const uid = await readClusterUid(cluster, cli.signal);
@@ -104,8 +100,6 @@ export async function withSites(
   } catch (error) {
     if (error instanceof InstallError) return problem(error.message);
     throw error;
-  } finally {
-    await Promise.all(clients.map((client) => client.close()));
   }
 }
 

@@ -8,7 +8,7 @@ import { getAsset, isSea } from 'node:sea';
 import { text } from 'node:stream/consumers';
 import { isatty } from 'node:tty';
 import { fileURLToPath } from 'node:url';
-import { textAt } from '../../api/fields.ts';
+import { filterFields, textAt } from '../../api/fields.ts';
 import { InstallError } from './error.ts';
 
 /** Also the name of the packaged chart among the executable's assets. */
@@ -22,9 +22,7 @@ export type RunHelm = (args: readonly string[], signal: AbortSignal, values?: ob
 
 export function systemHelm(chartFolder: URL, environment: NodeJS.ProcessEnv): RunHelm {
   // These would send Helm to another cluster than the one that was checked, or hide its releases.
-  const env = Object.fromEntries(
-    Object.entries(environment).filter(([name]) => !/^HELM_(KUBE|DRIVER)/.test(name)),
-  );
+  const env = filterFields(environment, (name) => !/^HELM_(KUBE|DRIVER)/.test(name));
   const run = async (args: readonly string[], signal: AbortSignal): Promise<string> => {
     // Helm runs the kubeconfig's credential plugin too, which may prompt.
     const child = spawn('helm', args, {

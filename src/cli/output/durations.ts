@@ -1,5 +1,6 @@
 /** Formats durations and ages for tables. */
 import {
+  DAY,
   elapsed,
   formatDuration,
   fromRfc3339,
@@ -10,7 +11,6 @@ import {
 
 const MINUTE = 60_000;
 const HOUR = 60 * MINUTE;
-const DAY = 24 * HOUR;
 
 /** `40s`, `1m35s`, `3h5m`, `12d`: no more than two units. */
 export function span(duration: Millis): string {

@@ -20,6 +20,7 @@ import { moverMismatch } from '../../replication/volumes/mover/access.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { keyText } from '../../system/kube/controller/reconciler.ts';
 import { KubeError } from '../../system/kube/errors.ts';
+import { closing } from '../../system/runtime/disposal.ts';
 import type { Log } from '../../system/runtime/log.ts';
 import { announcement, promptForName, withYesOption } from '../commands/confirm.ts';
 import { follow } from '../commands/follow.ts';
@@ -112,7 +113,7 @@ async function recoverScenario(
 ): Promise<Outcome> {
   const chosen = await chooseConnection({ ...options, ...cli }, cli.clock.now());
   if (chosen.kind === 'problem') return problem(chosen.message);
-  const cluster = cli.connect(chosen.connection, chosen.context);
+  await using cluster = closing(cli.connect(chosen.connection, chosen.context));
   try {
     const recovery = await prepareRecovery({ scenario, opened, cluster }, options, cli);
     if (typeof recovery === 'string') return problem(recovery);
@@ -124,8 +125,6 @@ async function recoverScenario(
       );
     if (!cli.signal.aborted) throw error;
     return problem('the recovery was interrupted: run the same command again to continue it');
-  } finally {
-    await cluster.close();
   }
 }
 

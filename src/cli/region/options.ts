@@ -2,7 +2,7 @@
 
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import type { AccessRule } from '../../api/v1alpha1/access.ts';
-import { type Millis, minutes } from '../../domain/base/time.ts';
+import { type Millis } from '../../domain/base/time.ts';
 import type { ClusterOptions } from '../connection/objective.ts';
 import {
   commaSeparated,
@@ -11,7 +11,7 @@ import {
   repeated,
   withImpersonationOptions,
 } from '../connection/with-objective.ts';
-import { parseLength, specDuration } from '../input/parse-time.ts';
+import { specDuration, timeoutOption } from '../input/parse-time.ts';
 
 const PERMISSIONS = ['hooks', 'patches', 'replicators'] as const;
 
@@ -103,11 +103,7 @@ export const withRegionOptions = (command: Command): Command =>
     .option('--dry-run', 'change nothing; with -o yaml, print the Secret and the RegionHealth')
     .addOption(outputOption(['text', 'yaml']))
     .option('--no-wait', 'do not wait for the operator to check the region')
-    .addOption(
-      new Option('--timeout <duration>', 'how long to wait for the operator')
-        .argParser(parseLength)
-        .default(minutes(3), '3m'),
-    );
+    .addOption(timeoutOption('the operator', 3));
 
 function permissions(text: string, earlier?: readonly string[]): readonly string[] {
   const names = commaSeparated(text, earlier);

@@ -152,9 +152,5 @@ export function describeUnknownEdge({ key, edge, candidates = [] }: UnknownEdge)
 export const describeEdge = ({ from, to, rule, field }: ObjectEdge): string =>
   `${from} needs ${to} (${rule}: ${field})`;
 
-/**
- * The rule that links every object to its Namespace. It has its own file so that renderers need not import the
- * rules.
- */
 /** The rule that links every object to its Namespace. It is here so that renderers need not import the rules. */
 export const NAMESPACE_RULE = 'namespace';

@@ -24,13 +24,14 @@ import {
 import { leaseNameOf } from '../../domain/records/scenario/shards.ts';
 import { nameStem } from '../../replication/points/layout.ts';
 import { checkStoreWritable } from '../../replication/points/store-checks.ts';
-import { createMetrics } from '../../reporting/metrics/metrics.ts';
 import { createCluster } from '../../system/kube/client/cluster-client.ts';
 import type { Connection } from '../../system/kube/client/kubeconfig.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { type LeaseLock, leaseLock } from '../../system/kube/controller/lease-lock.ts';
+import { unobservedClient } from '../../system/kube/observers.ts';
 import { listOf, secretReader } from '../../system/kube/requests.ts';
 import { PODS } from '../../system/kube/resource-types.ts';
+import { closing } from '../../system/runtime/disposal.ts';
 import { describeError, type Log } from '../../system/runtime/log.ts';
 import { pollUntil } from '../../system/runtime/poll.ts';
 import { type Store, StoreError } from '../../system/store/store.ts';
@@ -204,8 +205,8 @@ export async function runMigration(
   { outside: { openPool, openStore }, clock, random, log }: Ambient,
   signal: AbortSignal,
 ): Promise<number> {
-  const observer = createMetrics(clock).client;
-  const objective = createCluster(connection, { name: 'objective', clock, random, log, observer, openPool });
+  const client = { name: 'objective', clock, random, log, observer: unobservedClient, openPool };
+  await using objective = closing(createCluster(connection, client));
   const keyring = installedKeyring(objective, namespace, clock);
   const recoveryKey: Migration['recoveryKey'] = (store) =>
     pollUntil({ clock, interval: seconds(1) }, signal, async () => {
@@ -223,7 +224,5 @@ export async function runMigration(
   } catch (error) {
     log.error({}, `the upgrade waits, and the old Pod keeps its recovery points: ${describeError(error)}`);
     return 1;
-  } finally {
-    await objective.close();
   }
 }

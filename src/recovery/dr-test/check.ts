@@ -12,6 +12,7 @@ import { SEND_REQUEST_PROGRAM } from '../../domain/executions/dr-test/embedded-p
 import type { HelperRequest } from '../../domain/executions/dr-test/program-contract.ts';
 import { checkTimeout } from '../../domain/executions/dr-test/timing.ts';
 import { HELPER_NAME } from '../../domain/objects/own-names.ts';
+import { conditionOf } from '../../domain/objects/status.ts';
 import { podsFor } from '../../replication/hooks/pods.ts';
 import { MAX_RESPONSE_BYTES } from '../../system/kube/client/service-proxy.ts';
 import type { Cluster, ServiceRequest, ServiceResponse } from '../../system/kube/cluster.ts';
@@ -173,17 +174,12 @@ async function runJob(
       signal,
     );
   }
-  const ended = arrayAt(job, 'status', 'conditions').find(
-    (condition) =>
-      textAt(condition, 'status') === 'True' &&
-      ['Complete', 'Failed'].includes(textAt(condition, 'type') ?? ''),
-  );
-  if (ended === undefined) return { kind: 'not-yet', message: `Job ${name} has not finished` };
-  const isGood = textAt(ended, 'type') === 'Complete';
-  const why = textAt(ended, 'message') ?? '';
-  return isGood
-    ? { kind: 'good', message: `Job ${name} completed` }
-    : { kind: 'bad', message: `Job ${name} failed${why === '' ? '' : `: ${why}`}` };
+  if (conditionOf(job, 'Complete')?.status === 'True')
+    return { kind: 'good', message: `Job ${name} completed` };
+  const { status, message: why } = conditionOf(job, 'Failed') ?? {};
+  return status === 'True'
+    ? { kind: 'bad', message: `Job ${name} failed${why ? `: ${why}` : ''}` }
+    : { kind: 'not-yet', message: `Job ${name} has not finished` };
 }
 
 /** Returns the start of the text as a single line. */

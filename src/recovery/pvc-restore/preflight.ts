@@ -3,7 +3,8 @@
  * run these checks before they stop a Pod. They change nothing, and each finding ends with its remedy.
  */
 
-import { type KubeObject, objectKey } from '../../api/object.ts';
+import { isPresent, type KubeObject, objectKey } from '../../api/object.ts';
+import { uniqueBy } from '../../domain/base/alike.ts';
 import {
   findingAbout,
   fitsAfterDeletion,
@@ -131,9 +132,7 @@ export async function swapFindings(
       ...(await replacementFindings(cluster, { ...fresh, metadata }, signal)),
     ];
   });
-  const pods = (await podsOf(cluster, { pvcs, members: [] }, signal)).filter(
-    ({ metadata }) => metadata.deletionTimestamp === undefined,
-  );
-  const samples = [...new Map(pods.map((pod) => [memberOf(pod), pod])).values()];
+  const pods = (await podsOf(cluster, { pvcs, members: [] }, signal)).filter(isPresent);
+  const samples = uniqueBy(pods, memberOf);
   return [...ofPvcs, ...(await checkEach(samples, (pod) => restartFindings(cluster, pod, signal)))];
 }

@@ -4,16 +4,7 @@ import { toSeconds } from '../../domain/base/time.ts';
 import type { ClientObserver, ReconcileObserver } from '../../system/kube/observers.ts';
 import { instruments, REQUEST_BUCKETS, STEP_BUCKETS } from './instruments.ts';
 
-export interface MachineryMetrics {
-  readonly client: ClientObserver;
-  readonly reconciles: ReconcileObserver;
-  leading(isLeader: boolean): void;
-  expectLeaders(count: number): void;
-  eventFailed(): void;
-  readonly storeRequest: (store: string, operation: string) => void;
-}
-
-export function machineryMetrics(registry: Registry): MachineryMetrics {
+export function machineryMetrics(registry: Registry) {
   const { gauge, counter } = instruments(registry);
   const leader = gauge('antipode_leader', '1 while this replica leads.');
   const expected = gauge('antipode_expected_leaders', 'One for the main operator and one for each shard.');
@@ -24,11 +15,11 @@ export function machineryMetrics(registry: Registry): MachineryMetrics {
     ['store', 'operation'],
   );
   return {
-    storeRequest: (store, operation) => storeRequests.inc({ store, operation }),
+    storeRequest: (store: string, operation: string) => storeRequests.inc({ store, operation }),
     client: clientMetrics(registry),
     reconciles: queueMetrics(registry),
-    leading: (isLeader) => leader.set(isLeader ? 1 : 0),
-    expectLeaders: (count) => expected.set(count),
+    leading: (isLeader: boolean) => leader.set(isLeader ? 1 : 0),
+    expectLeaders: (count: number) => expected.set(count),
     eventFailed: () => lostEvents.inc(),
   };
 }

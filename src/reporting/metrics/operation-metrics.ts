@@ -19,13 +19,16 @@ export function regionMetrics(registry: Registry) {
     for (const [zone, now] of zones)
       for (const state of zoneStates.options) set({ zone, state }, Number(state === now));
   });
+  const conditions = conditionMetrics(registry, 'antipode_region_condition', 'region');
   return {
+    regionConditions: conditions.record,
     region: (name: string, verdict: Verdict) => void verdictOf.set(name, verdict),
     zone: (name: string, zone: string, state: ZoneState) =>
       void zonesOf.getOrInsert(name, new Map()).set(zone, state),
     forgetRegion(name: string) {
       verdictOf.delete(name);
       zonesOf.delete(name);
+      conditions.forget(name);
     },
   };
 }
@@ -44,8 +47,12 @@ export function executionMetrics(registry: Registry) {
     'phase',
   ]);
   return {
-    executionStep: (scenario: string, kind: string, result: string, took: Millis) =>
-      steps.observe({ scenario, kind, result }, toSeconds(took)),
+    executionStep: (
+      scenario: string,
+      kind: string,
+      result: 'succeeded' | 'failed' | 'skipped',
+      took: Millis,
+    ) => steps.observe({ scenario, kind, result }, toSeconds(took)),
     execution: (scenario: string, kind: string, phase: string) => executions.inc({ scenario, kind, phase }),
   };
 }

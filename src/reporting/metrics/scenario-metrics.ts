@@ -2,7 +2,7 @@
 import type { Registry } from 'prom-client';
 import type { ReplicatorStatus } from '../../api/v1alpha1/dr-scenario-replicators.ts';
 import type { Transfer } from '../../api/v1alpha1/dr-scenario-volumes.ts';
-import { type Clock, elapsed, type Instant, type Millis, millis, toSeconds } from '../../domain/base/time.ts';
+import { type Clock, elapsed, type Instant, type Millis, toSeconds } from '../../domain/base/time.ts';
 import { isAhead } from '../../domain/data/points/point-age.ts';
 import { lagOf } from '../../domain/data/replicators/lag.ts';
 import { pvcNameFromKey, type Unprotected } from '../../domain/data/volumes/unprotected.ts';
@@ -47,9 +47,9 @@ export interface ScenarioFacts {
 }
 
 /** Undefined if there is no point, or its timestamp is in the future. */
-function ageAt({ currentAsOf }: ScenarioFacts, now: Instant): Millis | undefined {
+function ageSeconds({ currentAsOf }: ScenarioFacts, now: Instant): number | undefined {
   const age = currentAsOf === undefined ? undefined : elapsed(currentAsOf, now);
-  return age === undefined || isAhead(age) ? undefined : millis(Math.max(0, age));
+  return age === undefined || isAhead(age) ? undefined : Math.max(0, toSeconds(age));
 }
 
 /** An unknown or unlimited time exceeds every threshold, so that alerts fire for it. */
@@ -91,10 +91,7 @@ export function scenarioMetrics(registry: Registry, clock: Clock) {
   addGauge(
     'antipode_replication_age_seconds',
     'Time since the newest verified recovery point last matched the source.',
-    (facts) => {
-      const age = ageAt(facts, clock.now());
-      return age === undefined ? undefined : toSeconds(age);
-    },
+    (facts) => ageSeconds(facts, clock.now()),
   );
   addGauge(
     'antipode_replication_duration_seconds',

@@ -1,7 +1,7 @@
 /** Summarises what a policy's scenarios report, so that a user who writes only the policy sees it there. Pure. */
 import type { DRPolicyReason } from '../../../api/v1alpha1/reasons/dr-policy.ts';
 import { alike } from '../../base/alike.ts';
-import { type ConditionUpdate, findCondition } from '../../base/conditions.ts';
+import { type ConditionUpdate, conditionUpdate, findCondition } from '../../base/conditions.ts';
 import { counted, firstFew } from '../../base/first-few.ts';
 import type { Instant } from '../../base/time.ts';
 import { gatherScenarioFacts, isRetired, type ScenarioObject } from '../../records/scenario/facts.ts';
@@ -33,13 +33,8 @@ export function describeProblems(
   });
 }
 
-function condition(
-  status: ConditionUpdate['status'],
-  reason: DRPolicyReason,
-  message: string,
-): ConditionUpdate {
-  return { type: 'ScenariosHealthy', status, reason, message };
-}
+const condition = (status: ConditionUpdate['status'], reason: DRPolicyReason, message: string) =>
+  conditionUpdate('ScenariosHealthy', status, reason, message);
 
 /** @param created the number of scenarios that are too new to be among these */
 export function scenariosCondition(

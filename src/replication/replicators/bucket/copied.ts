@@ -149,9 +149,7 @@ function bucketPasses(settings: BucketSpec, { scenario, spec, name, epoch }: Sub
   const id = distinctName(`bucket-${name}`, [scenario.namespace, scenario.name, name], 56);
   const markOf = (kind: string): string =>
     distinctName(`${kind}-${epoch}`, [JSON.stringify([settings.source, settings.recovery])], 63);
-  const remove = async (pod: KubeObject, signal: AbortSignal): Promise<void> => {
-    await removeExactly(region(), PODS, pod, signal);
-  };
+  const remove = (pod: KubeObject, signal: AbortSignal) => removeExactly(region(), PODS, pod, signal);
   const remoteOf = async (side: 'source' | 'recovery', signal: AbortSignal): Promise<RemoteBucket> => {
     const location = settings[side];
     const field = `replicators[${name}].bucket.${side}.credentialsSecret`;

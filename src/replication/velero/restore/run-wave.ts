@@ -2,7 +2,7 @@
  * Runs one wave: a Velero Restore of the selected objects of a point that are missing from the target. Returns
  * Velero's result for each object.
  */
-import { groupOf, isPresent, type KubeObject, parseRefKey } from '../../../api/object.ts';
+import { isPresent, type KubeObject, parseRefKey, refOf } from '../../../api/object.ts';
 import { millis, minutes, toRfc3339 } from '../../../domain/base/time.ts';
 import { awaitsDataMover } from '../../../domain/data/volumes/pvc-data-state.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
@@ -211,8 +211,7 @@ async function absentOf(keys: readonly string[], { point, cluster }: Wave, signa
 /** Also returns false if the object cannot be created yet because its kind or namespace is missing. */
 async function isAbsent(object: KubeObject, target: Cluster, signal: AbortSignal): Promise<boolean> {
   const { namespace } = object.metadata;
-  const group = groupOf(object.apiVersion);
-  const type = await target.typeFor({ group, kind: object.kind }, signal);
+  const type = await target.typeFor(refOf(object), signal);
   if (type === undefined) return false;
   if (namespace !== undefined && !isPresent(await target.get(NAMESPACES, { name: namespace }, signal)))
     return false;
