@@ -1,10 +1,10 @@
 /** The graph as a list of units by wave. It has the same content as the diagram, and fits narrow screens. */
 import type { ComponentChildren } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
-import { byWave, type GraphRecord } from '../../../src/domain/graph/render/record.ts';
+import { byWave } from '../../../src/domain/graph/render/record.ts';
 import { count, partsOf } from '../../parts/names.ts';
 import { Reasons } from './reasons.tsx';
-import { type Choice, useFocusOn, type ViewProps } from './use-choice.ts';
+import { useFocusOn, type ViewProps } from './use-choice.ts';
 
 /** With more units than this, the waves start collapsed. */
 const MAX_EXPANDED_UNITS = 60;
@@ -56,11 +56,9 @@ function Wave({ title, isOpenAtFirst, hasChosen, children }: WaveProps) {
   );
 }
 
-interface UnitProps {
+interface UnitProps extends Omit<ViewProps, 'matches'> {
   readonly id: string;
   readonly isOnPath: boolean;
-  readonly record: GraphRecord;
-  readonly choice: Choice;
 }
 
 function Unit({ id, isOnPath, record, choice }: UnitProps) {

@@ -27,7 +27,7 @@ import { REGIONS } from '../connection/read-overview.ts';
 import { directionNotes, readScenario, type Scenario } from '../connection/read-scenario.ts';
 import type { TextFormat } from '../connection/with-objective.ts';
 import type { PolicyFile, ScenarioFile } from '../input/scenario-file.ts';
-import { done, explainFailure, type Outcome, problem } from '../output/outcome.ts';
+import { done, explainFailure, type Outcome, type Problem, problem } from '../output/outcome.ts';
 import { type Plan, planJson, planText } from '../output/plan-text.ts';
 import { compareGraphs, type SourceDeps } from './source-graph.ts';
 
@@ -49,7 +49,7 @@ export async function plan(
   const key = { namespace, name };
   const present = await readScenario(deps.objective, key, signal);
   const validation = await validate(file, deps, signal);
-  if (validation.kind === 'refused') return problem(validation.message);
+  if (validation.kind === 'problem') return validation;
   const rejections = specRejections(file.spec);
   if (rejections.length > 0)
     return problem(`this would not be accepted: ${rejections.map(({ message }) => message).join('; ')}`);
@@ -108,16 +108,12 @@ export async function plan(
     : done(text, notes);
 }
 
-type Validation =
-  | { readonly kind: 'asked'; readonly notes: readonly string[] }
-  | { readonly kind: 'refused'; readonly message: string };
-
 /** Has the API server check the file as `kubectl apply --dry-run=server` does. @throws KubeError */
 export async function validate(
   { object, kind }: Extract<ScenarioFile, { kind: 'scenario' }> | PolicyFile,
   { objective }: PlanDeps,
   signal: AbortSignal,
-): Promise<Validation> {
+): Promise<{ readonly kind: 'asked'; readonly notes: readonly string[] } | Problem> {
   try {
     await objective.apply(object, { fieldManager: FIELD_MANAGER, force: true, dryRun: true }, signal);
     return { kind: 'asked', notes: [] };
@@ -128,14 +124,13 @@ export async function validate(
       return { kind: 'asked', notes: [note] };
     }
     if (error.code === 'Invalid' || error.code === 'Forbidden' || error.code === 'Malformed')
-      return { kind: 'refused', message: `the API server rejected this ${kind}: ${error.message}` };
+      return problem(`the API server rejected this ${kind}: ${error.message}`);
     // The kind exists, since reading the scenario did not fail. So the namespace must be missing.
     if (error.code === 'NotFound')
-      return {
-        kind: 'refused',
-        message: `${error.message}; does the namespace ${object.metadata.namespace ?? ''} exist in the objective cluster?`,
-      };
-    return { kind: 'refused', message: explainFailure(error) };
+      return problem(
+        `${error.message}; does the namespace ${object.metadata.namespace ?? ''} exist in the objective cluster?`,
+      );
+    return problem(explainFailure(error));
   }
 }
 

@@ -84,7 +84,7 @@ export async function planPolicy(
   const stored = await deps.objective.get(resourceOf(drPolicyKind), key, signal);
   const [present] = parsedPolicies(stored === undefined ? [] : [stored]);
   const validation = await validate(file, deps, signal);
-  if (validation.kind === 'refused') return problem(validation.message);
+  if (validation.kind === 'problem') return validation;
   const notes = [...validation.notes];
   const skip =
     (what: string) =>

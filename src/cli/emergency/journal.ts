@@ -15,7 +15,6 @@ import type { ScenarioName } from '../../replication/scenario.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { createIfAbsent } from '../../system/kube/requests.ts';
 import { NAMESPACES, SECRETS } from '../../system/kube/resource-types.ts';
-import { namespaceObject } from '../install/plan-text.ts';
 
 const successor = z.object({ namespace: z.string(), name: z.string(), spec: drScenarioSpec });
 /** The scenario that protects the application where it was recovered. */
@@ -65,7 +64,11 @@ export async function openJournal(
         data: { [FIELD]: gzipSync(JSON.stringify(execution)).toString('base64') },
       };
       if (stored === undefined && (await cluster.get(NAMESPACES, { name: namespace }, saving)) === undefined)
-        await createIfAbsent(namespaceObject(namespace), cluster, saving);
+        await createIfAbsent(
+          { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } },
+          cluster,
+          saving,
+        );
       stored = await (stored === undefined
         ? cluster.create(secret, saving)
         : cluster.replace(secret, saving));

@@ -20,12 +20,8 @@ export type ScenarioFile =
     }
   | Invalid;
 
-interface Invalid {
-  readonly kind: 'invalid';
-  readonly message: string;
-}
-
-const invalid = (message: string): Invalid => ({ kind: 'invalid', message });
+const invalid = (message: string) => ({ kind: 'invalid', message }) as const;
+type Invalid = ReturnType<typeof invalid>;
 
 export interface PolicyFile {
   readonly kind: 'policy';

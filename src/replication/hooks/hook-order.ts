@@ -60,17 +60,17 @@ export async function withCaptureHooks<T>(
 ): Promise<HookedResult<T>> {
   if (!hasCaptureHooks(hooks)) return { kind: 'done', value: await work(), warnings: [] };
   let before: readonly HookOutcome[] = [];
-  let workResult: WorkResult<T> | undefined;
+  let workResult: PromiseSettledResult<T> | undefined;
   const since = deps.clock.tick();
   const { hold, releaseAll } = heldHooks(source, deps.clock, signal);
   try {
     before = await runHooks('BeforeCapture', hooks, source, signal, { hold });
-    if (failuresIn(before).length === 0) workResult = { kind: 'value', value: await work() };
+    if (failuresIn(before).length === 0) workResult = { status: 'fulfilled', value: await work() };
   } catch (error) {
-    workResult = { kind: 'thrown', error };
+    workResult = { status: 'rejected', reason: error };
   }
   const expired =
-    workResult?.kind === 'value' ? expiredFreezes(hooks, between(since, deps.clock.tick())) : [];
+    workResult?.status === 'fulfilled' ? expiredFreezes(hooks, between(since, deps.clock.tick())) : [];
   before = [
     ...before,
     ...(await releaseAll()),
@@ -80,10 +80,10 @@ export async function withCaptureHooks<T>(
   const failures = [...failuresIn(before), ...failuresIn(after)];
   if (signal.aborted && failures.length > 0)
     deps.log.warn({ cluster: source.name, failures }, 'hooks failed during a cancelled capture');
-  if (workResult?.kind === 'thrown') {
+  if (workResult?.status === 'rejected') {
     signal.throwIfAborted();
-    if (failures.length === 0) throw workResult.error;
-    return { kind: 'failed', messages: [describeError(workResult.error), ...failures] };
+    if (failures.length === 0) throw workResult.reason;
+    return { kind: 'failed', messages: [describeError(workResult.reason), ...failures] };
   }
   if (workResult === undefined || failures.length > 0) return { kind: 'failed', messages: failures };
   return { kind: 'done', value: workResult.value, warnings: warningsIn([...before, ...after]) };
@@ -109,9 +109,6 @@ function heldHooks(cluster: Cluster, clock: Clock, signal: AbortSignal) {
 /** Whether there are any BeforeCapture or AfterCapture hooks. */
 export const hasCaptureHooks = (hooks: readonly HookSpec[]): boolean =>
   hooks.some((hook) => !isRestoreHook(hook));
-
-type WorkResult<T> =
-  { readonly kind: 'value'; readonly value: T } | { readonly kind: 'thrown'; readonly error: unknown };
 
 async function runAfterCapture(
   hooks: readonly HookSpec[],

@@ -9,9 +9,7 @@ import { createManifestCache } from '../points/list.ts';
 import { capture } from './backup/capture.ts';
 import { collectGarbage, prune, removeOne } from './clean.ts';
 import { checkLocation, VeleroProblem } from './location.ts';
-import { restore } from './restore/restore.ts';
-import type { WaveContext, WaveResult } from './restore/run-wave.ts';
-import type { Waves } from './restore/waves.ts';
+import { type RestoreDeps, restore } from './restore/restore.ts';
 import type { VeleroDeps, VeleroSettings } from './settings.ts';
 
 export interface VeleroEngineDeps extends Omit<VeleroDeps, 'settings' | 'busy' | 'manifests'> {
@@ -22,7 +20,7 @@ export interface VeleroEngineDeps extends Omit<VeleroDeps, 'settings' | 'busy' |
 export function veleroEngine(engineDeps: VeleroEngineDeps, settings: VeleroSettings): Engine {
   const { native } = engineDeps;
   const busy = new Set<string>();
-  const waves = new Map<string, Waves<WaveContext, WaveResult>>();
+  const waves: RestoreDeps['waves'] = new Map();
   const deps = { ...engineDeps, settings, busy, waves, manifests: createManifestCache() };
   return {
     capture: (scenario, spec, regions, signal) =>

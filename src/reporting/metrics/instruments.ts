@@ -62,7 +62,7 @@ export function conditionMetrics(registry: Registry, metric: string, label: 'reg
     for (const { type, status } of conditions) set({ condition: type, status }, 1);
   });
   return {
-    record: (name: string, conditions: readonly ConditionState[]) => void known.set(name, conditions),
+    record: (name: string, conditions: readonly ConditionState[]): void => void known.set(name, conditions),
     forget: (name: string) => void known.delete(name),
   };
 }

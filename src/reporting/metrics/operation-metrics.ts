@@ -22,8 +22,8 @@ export function regionMetrics(registry: Registry) {
   const conditions = conditionMetrics(registry, 'antipode_region_condition', 'region');
   return {
     regionConditions: conditions.record,
-    region: (name: string, verdict: Verdict) => void verdictOf.set(name, verdict),
-    zone: (name: string, zone: string, state: ZoneState) =>
+    region: (name: string, verdict: Verdict): void => void verdictOf.set(name, verdict),
+    zone: (name: string, zone: string, state: ZoneState): void =>
       void zonesOf.getOrInsert(name, new Map()).set(zone, state),
     forgetRegion(name: string) {
       verdictOf.delete(name);

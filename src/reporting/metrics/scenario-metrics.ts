@@ -140,7 +140,7 @@ export function scenarioMetrics(registry: Registry, clock: Clock) {
     'result',
   ]);
   return {
-    scenario: (scenario: string, facts: ScenarioFacts) => void known.set(scenario, facts),
+    scenario: (scenario: string, facts: ScenarioFacts): void => void known.set(scenario, facts),
     forgetScenario: (scenario: string) => void known.delete(scenario),
     capture: (scenario: string, result: 'succeeded' | 'unchanged' | 'failed') =>
       captures.inc({ scenario, result }),

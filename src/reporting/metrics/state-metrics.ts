@@ -64,7 +64,7 @@ export function stateMetrics(registry: Registry, clock: Pick<Clock, 'now'>) {
     for (const { type, status } of conditions) set({ condition: type, status }, 1);
   });
   return {
-    scenarioState: (scenario: string, state: ScenarioState) => void known.set(scenario, state),
+    scenarioState: (scenario: string, state: ScenarioState): void => void known.set(scenario, state),
     forgetState: (scenario: string) => void known.delete(scenario),
   };
 }
@@ -93,7 +93,7 @@ export function drTestMetrics(registry: Registry, clock: Clock) {
     if (succeeded !== undefined) set({}, Number(succeeded));
   });
   return {
-    drTest: (scenario: string, facts: DrTestFacts) => void known.set(scenario, facts),
+    drTest: (scenario: string, facts: DrTestFacts): void => void known.set(scenario, facts),
     forgetDrTest: (scenario: string) => void known.delete(scenario),
   };
 }

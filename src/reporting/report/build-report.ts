@@ -179,19 +179,17 @@ const PLAN_FIELDS = [
 const NAME_ONLY_FIELDS = ['readiness', 'transforms', 'hooks'];
 
 function planOf(plan: Fields): Fields {
-  const names = (field: string): readonly unknown[] =>
-    arrayAt(plan, field).flatMap((entry) => textAt(entry, 'name') ?? []);
-  const fields = [
-    ...PLAN_FIELDS.map((field) => [field, plan[field]] as const),
-    ...NAME_ONLY_FIELDS.map(
-      (field) => [field, plan[field] === undefined ? undefined : names(field)] as const,
-    ),
-  ];
+  const names = (fields: Fields, field: string): readonly string[] =>
+    arrayAt(fields, field).flatMap((entry) => textAt(entry, 'name') ?? []);
   const drill = fieldsAt(plan, 'drill');
-  // A check's request or command may contain a password too.
-  const checks = arrayAt(drill, 'checks').flatMap((check) => textAt(check, 'name') ?? []);
-  const all = [...fields, ['drill', drill && { ...drill, checks }] as const];
-  return Object.fromEntries(all.filter(([, value]) => value !== undefined));
+  return definedFields({
+    ...Object.fromEntries(PLAN_FIELDS.map((field) => [field, plan[field]])),
+    ...Object.fromEntries(
+      NAME_ONLY_FIELDS.map((field) => [field, plan[field] === undefined ? undefined : names(plan, field)]),
+    ),
+    // A check's request or command may contain a password too.
+    drill: drill && { ...drill, checks: names(drill, 'checks') },
+  });
 }
 
 type Report = NonNullable<DRExecutionStatus['report']>;

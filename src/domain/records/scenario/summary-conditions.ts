@@ -7,7 +7,12 @@ import type { Condition } from '../../../api/v1alpha1/common.ts';
 import type { DRExecutionStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { DRScenarioReason } from '../../../api/v1alpha1/reasons/dr-scenario.ts';
-import { type ConditionUpdate, findCondition, withConditions } from '../../base/conditions.ts';
+import {
+  type ConditionUpdate,
+  conditionUpdate,
+  findCondition,
+  withConditions,
+} from '../../base/conditions.ts';
 import { listed } from '../../base/first-few.ts';
 import type { Instant } from '../../base/time.ts';
 import { inconclusiveReason } from '../journal/ended.ts';
@@ -29,12 +34,8 @@ export const isPointUsable = (
 
 type Cause = Pick<Condition, 'reason' | 'message'>;
 
-const ready = (status: Condition['status'], { reason, message }: Cause): ConditionUpdate => ({
-  type: 'Ready',
-  status,
-  reason,
-  message,
-});
+const ready = (status: Condition['status'], { reason, message }: Cause): ConditionUpdate =>
+  conditionUpdate('Ready', status, reason, message);
 const reconciling = (cause: Cause): readonly ConditionUpdate[] => [
   ready('Unknown', cause),
   { ...ready('True', cause), type: 'Reconciling' },

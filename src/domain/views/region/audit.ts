@@ -33,14 +33,9 @@ interface AuditedScenario extends Pick<DRScenarioSpec, 'objectives'> {
   readonly findings: readonly string[];
 }
 
-export interface Audit {
-  readonly region: string;
-  readonly from: string;
-  readonly to: string;
-  readonly scenarios: readonly AuditedScenario[];
-}
+export type Audit = ReturnType<typeof auditOf>;
 
-export function auditOf(region: string, facts: OverviewFacts, from: Instant): Audit {
+export function auditOf(region: string, facts: OverviewFacts, from: Instant) {
   const { scenarios, now } = facts;
   const own = scenarios.filter(
     (scenario) => specOf(scenario).source.region === region || activeRegionOf(scenario) === region,

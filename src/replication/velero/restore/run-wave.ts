@@ -13,7 +13,6 @@ import { deferred } from '../../../system/runtime/disposal.ts';
 import type { Log } from '../../../system/runtime/log.ts';
 import { inParallel } from '../../../system/runtime/parallel.ts';
 import { type Store, StoreError } from '../../../system/store/store.ts';
-import type { OpenPoint } from '../../engine.ts';
 import type { ScenarioIdentity } from '../../scenario.ts';
 import { listOwn, removeOldWaves, removeWave } from '../clean.ts';
 import { checkLocation, veleroType } from '../location.ts';
@@ -39,13 +38,9 @@ import {
 import { describeStage, type End, ITEM_OPERATION_HOURS, isEnd, type Ongoing } from '../stage.ts';
 import { describeTransfers, type Followed, untilEnded } from '../until-ended.ts';
 import { dataMoverPvcs, unpopulatedPvcs } from './data-mover-pvcs.ts';
-import { type Derived, derive, pvcsWithoutDataMover } from './derived-backup.ts';
+import { type Derivation, type Derived, derive, pvcsWithoutDataMover } from './derived-backup.ts';
 
-export interface WaveContext {
-  readonly point: OpenPoint;
-  readonly scenario: ScenarioIdentity;
-  readonly target: Cluster;
-}
+export type WaveContext = Pick<Derivation, 'point' | 'scenario' | 'target'>;
 
 export type WaveResult =
   /** `failed` has Velero's errors by refKey. Other objects were restored, or were not Velero's to create. */

@@ -5,13 +5,6 @@
 import { type Clock, millis } from '../../../domain/base/time.ts';
 import { deferred } from '../../../system/runtime/disposal.ts';
 
-/** Restores all of these objects. Every caller in the wave receives the same result. */
-export type RunWave<Context, Answer> = (
-  keys: readonly string[],
-  signal: AbortSignal,
-  context: Context,
-) => Promise<Answer>;
-
 export interface Waves<Context, Answer> {
   /** @returns the result of the wave that included these keys. @throws the error of that wave */
   join(keys: readonly string[], signal: AbortSignal, context: Context): Promise<Answer>;
@@ -26,10 +19,13 @@ interface Waiting<Context, Answer> extends PromiseWithResolvers<Answer> {
   readonly signal: AbortSignal;
 }
 
-/** @param isSame whether callers with these contexts can share a wave */
+/**
+ * @param run restores all of these objects. Every caller in the wave receives the same result.
+ * @param isSame whether callers with these contexts can share a wave
+ */
 export function createWaves<Context, Answer>(
   clock: Clock,
-  run: RunWave<Context, Answer>,
+  run: (keys: readonly string[], signal: AbortSignal, context: Context) => Promise<Answer>,
   isSame: (a: Context, b: Context) => boolean = Object.is,
 ): Waves<Context, Answer> {
   let waiting: Waiting<Context, Answer>[] = [];
