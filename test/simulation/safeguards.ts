@@ -73,7 +73,7 @@ export const SAFEGUARDS: Record<string, Safeguard> = {
     edits: [
       {
         file: 'src/domain/executions/fencing/orders.ts',
-        from: 'obeyed === moveIdOf(order.move) || ',
+        from: 'isObeyed || ',
         to: '',
       },
     ],

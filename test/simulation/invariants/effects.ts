@@ -2,17 +2,22 @@
 import { applicationNamed, podsWantedBy } from '../world/applications.ts';
 import { type Execution, isMove } from '../world/resources.ts';
 import type { World } from '../world/world.ts';
+import { fenceOf } from './fences.ts';
 
 export function watchEffects(world: World): void {
   let pods: { readonly workload: string; readonly at: number }[] = [];
   const startedAt = new Map<string, number>();
-  for (const { name, api } of world.regions)
-    api.onChange(({ old, object: { kind, metadata } }) => {
+  for (const region of world.regions)
+    region.api.onChange(({ old, object: { kind, metadata } }) => {
+      const { name } = region;
       // An operator replaces the Pod that it created from the Queue that an earlier move left.
       if (kind === 'Queue' && old !== undefined && old.metadata.generation !== metadata.generation)
         pods = pods.filter(({ workload }) => !workload.startsWith(`${name}/${metadata.namespace}/`));
       const isProbe = metadata.labels?.['antipode.dev/placeholder'] === 'probe';
-      if (kind === 'Pod' && old === undefined && !isProbe && applicationNamed(metadata.namespace))
+      const application = applicationNamed(metadata.namespace);
+      if (kind !== 'Pod' || old !== undefined || isProbe || application === undefined) return;
+      // After an administrator has removed the fence, the controllers start the old Pods when their backoff ends.
+      if (world.departures.of(region, application).removed === undefined || fenceOf(region, application))
         pods.push({ workload: `${name}/${metadata.namespace}/${metadata.labels?.['app']}`, at: world.now });
     });
   world.objective.api.onChange(({ old, object }) => {

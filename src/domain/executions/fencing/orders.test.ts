@@ -45,6 +45,7 @@ test.each<[string, Partial<OrderFacts>, ReturnType<typeof judgeOrder>]>([
   ['an open fence of the same epoch', { fence: fenceOf(6, 'north', 'west') }, 'outdated'],
   ['the fence of a later move', { fence: fenceOf(12, 'west', 'north') }, 'outdated'],
   ['a removed fence', { obeyed: `6@${startedAt}` }, 'removed'],
+  ['a fence that was removed before its move completed', { obeyed: `5@${startedAt}` }, 'removed'],
   ["a deleted scenario's move of the same epoch", { obeyed: '6@2025-01-01T00:00:00Z' }, 'fence'],
   ['other tokens', { tokens: ['next'] }, 'ignore'],
   ['another name', { region: 'south' }, 'ignore'],

@@ -68,10 +68,12 @@ export function judgeOrder(
   order: FenceOrder,
   { region, tokens, fence, obeyed }: OrderFacts,
 ): 'fence' | 'keep' | 'removed' | 'outdated' | 'ignore' {
-  const { epoch, left, active, closedAt } = order.move;
+  const { epoch, left, active, startedAt, closedAt } = order.move;
   if (left.region !== region || active.region === region) return 'ignore';
   if (fence !== undefined && fence.epoch >= epoch)
     return fence.epoch === epoch && !isOpenIn(fence, region) ? 'keep' : 'outdated';
-  if (obeyed === moveIdOf(order.move) || closedAt !== undefined) return 'removed';
+  // A move raises its epoch when it completes, which must not bring a removed fence back.
+  const isObeyed = fence ? obeyed === moveIdOf(order.move) : obeyed?.endsWith(`@${startedAt}`) === true;
+  if (isObeyed || closedAt !== undefined) return 'removed';
   return tokens.some((token) => token === order.token) ? 'fence' : 'ignore';
 }
