@@ -4,16 +4,37 @@ import type { Placement } from '../../api/v1alpha1/placement.ts';
 import { answerWithin } from '../../controllers/optional-read.ts';
 import { seconds } from '../../domain/base/time.ts';
 import { orderOf, type Ping } from '../../domain/executions/fencing/orders.ts';
+import type { PointManifest } from '../../domain/objects/point-format/point.ts';
 import { findAgent, newToken } from '../../recovery/fencing/agent-mailbox.ts';
+import { readMarker } from '../../replication/points/ownership-marker.ts';
 import type { ScenarioName } from '../../replication/scenario.ts';
 import type { Store } from '../../system/store/store.ts';
 import type { CliContext } from '../context.ts';
+import type { StoredPoint } from './stored-points.ts';
 
 const STORE_TIMEOUT = seconds(5);
 
 /** The scenarios of one command share its store, and wait for a lost region only once. */
 const pings = new WeakMap<Store, Map<string, Ping>>();
 export const pingsThrough = (store: Store): Map<string, Ping> => pings.getOrInsert(store, new Map());
+
+/**
+ * The UID of the cluster that the point's installation has last captured in that region. A move's final point, and one
+ * that is not verified yet, do not name it. @param points newest first. @throws StoreError
+ */
+export async function clusterOf(
+  { sourceRegion, objective }: PointManifest,
+  points: readonly StoredPoint[],
+  store: Store,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  for (const one of points) {
+    if (one.sourceRegion !== sourceRegion || one.objective !== objective) continue;
+    const cluster = (await readMarker(store, one.name, signal))?.verified?.sourceCluster;
+    if (cluster !== undefined) return cluster;
+  }
+  return undefined;
+}
 
 /** Starts the agent's time to answer. @returns false if there is no agent, or the credentials are read-only */
 export async function pingAgent(store: Store, cluster: string, cli: CliContext): Promise<boolean> {

@@ -20,7 +20,7 @@ import { oriented, reversedSpec } from '../../domain/records/scenario/reverse-re
 import { readFence } from '../../recovery/fencing/fence.ts';
 import type { OpenPoint } from '../../replication/engine.ts';
 import { readOwnerRecord } from '../../replication/points/owner-records.ts';
-import { readMarker, withConfirmation } from '../../replication/points/ownership-marker.ts';
+import { withConfirmation } from '../../replication/points/ownership-marker.ts';
 import type { ScenarioIdentity, ScenarioName } from '../../replication/scenario.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { announcement, type YesOption } from '../commands/confirm.ts';
@@ -35,7 +35,7 @@ import {
   RESTART_HINT,
   type Successor,
 } from '../emergency/journal.ts';
-import { pingAgent } from '../emergency/order-fence.ts';
+import { clusterOf, pingAgent } from '../emergency/order-fence.ts';
 import type { EmergencyDeps } from '../emergency/run-execution.ts';
 import { openStoredPoint, storedPoints } from '../emergency/stored-points.ts';
 import { loadScenarioFile } from '../input/scenario-file.ts';
@@ -131,9 +131,7 @@ export async function prepareRecovery(
   const leavesSource = options.rehearsal === true || last?.status.phase === 'Succeeded';
   // A finished rehearsal has no successor. Repeating it without the flag shows no prompt.
   const isRehearsal = leavesSource && (options.rehearsal === true || last?.successor === undefined);
-  const sourceCluster = isRehearsal
-    ? undefined
-    : (await readMarker(store, name, signal))?.verified?.sourceCluster;
+  const sourceCluster = isRehearsal ? undefined : await clusterOf(point.manifest, points, store, signal);
   const [found, isSelfFencing] = await Promise.all([
     leavesSource ? 'this is a rehearsal' : findSource(point, options, cli),
     !leavesSource && sourceCluster !== undefined && pingAgent(store, sourceCluster, cli),
