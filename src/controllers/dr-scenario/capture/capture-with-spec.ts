@@ -81,11 +81,13 @@ async function captureAndVerify(
   };
   await assertSettled();
   const isRecoveryUp = recovery.kind === 'available' && outageOf(inputs, spec.recovery.region) === undefined;
+  // Each request to a region that is cut off would hold the capture for a minute.
+  const isSilent = !isRecoveryUp && inputs.regions.get(spec.recovery.region)?.isUnreachable === true;
   const regions = {
     beforePublish: assertSettled,
     source: access.cluster,
     notBefore: awaitedSince(inputs),
-    recovery: recovery.kind === 'available' ? recovery.cluster : undefined,
+    recovery: recovery.kind === 'available' && !isSilent ? recovery.cluster : undefined,
     isSourceHealthy: inputs.regions.get(spec.source.region)?.verdict === 'Healthy',
     secondCopyOf: (claim: string) => secondCopyOf(inputs.parsed.status, spec, claim, isRecoveryUp),
     isRequested:
