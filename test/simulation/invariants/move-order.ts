@@ -208,6 +208,7 @@ export function watchMoves(
       target,
       startedAt: world.now,
       isOrderly: execution.spec?.kind !== 'Failover' && world.homeOf(application) === source,
+      stoppedAt: runningWorkloads(source, application).length > 0 ? undefined : world.now,
       hasTargetServed: runsWeb(target, application),
       hasSwitched: false,
     };
