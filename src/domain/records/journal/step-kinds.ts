@@ -61,6 +61,7 @@ export const STEP_KINDS: Readonly<Record<StepKind, StepFacts>> = {
   SelfFence: {
     id: 'self-fence',
     doing: 'waiting for the source region to fence itself',
+    // No rollback can lift this fence, so whatever else can fail comes first.
     needs: after('Prepare', 'Suspend', 'Close', 'Capture', 'Clear'),
   },
   Open: {
