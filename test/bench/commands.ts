@@ -55,7 +55,8 @@ async function measureCommands(lab: Lab): Promise<readonly Figure[]> {
 /** Each page is loaded anew, until it has its heading. */
 async function measurePages(lab: Lab): Promise<readonly Figure[]> {
   await using browser = await openBrowser();
-  const { page, close } = await openConsole(browser, await lab.objective.linkedKubeconfig());
+  const opened = await openConsole(browser, await lab.objective.linkedKubeconfig());
+  const { page } = opened;
   try {
     const figures: Figure[] = [];
     for (const path of ['', `region/${lab.source.name}`, `scenario/${TEAM}/app-0`]) {
@@ -65,7 +66,7 @@ async function measurePages(lab: Lab): Promise<readonly Figure[]> {
     }
     return figures;
   } finally {
-    await close();
+    await opened.close();
   }
 }
 
