@@ -137,7 +137,7 @@ async function poll(memory: Memory, deps: AgentDeps, signal: AbortSignal): Promi
   }
   const running = [...orders.values()].flatMap((one) => one.running ?? []);
   await waitAtMost(clock, BUSY_INTERVAL, Promise.all(running), signal);
-  // Whoever pings signs the standing orders again, so new tokens void only those that were withdrawn.
+  // The operator signs its current orders again after each ping, so new tokens invalidate only the withdrawn ones.
   const isRenewed = nonce !== memory.ping && !orders.values().some(({ isOwed }) => isOwed);
   const term = terms[isRenewed ? 1 : 0];
   const results = [...orders.values()].flatMap(({ known }) => known?.result ?? []);
