@@ -109,8 +109,8 @@ export function createReconcilers(
   };
   const waiting = createWaitingMovers(clock, leadership.signal);
   const kept = { process: leadership.signal, byScenario: new Map() };
-  const [slots, format] = [createSlots(), outside];
-  const moverServices = { autoscalingOf, secrets, random, slots, transfers, waiting, kept, format };
+  const [slots, format, renewals] = [createSlots(), outside, new Map()];
+  const moverServices = { autoscalingOf, secrets, random, slots, transfers, renewals, waiting, kept, format };
   const access = createScenarioAccess({
     regions: watched.regions,
     policy: options.access,

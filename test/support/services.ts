@@ -25,6 +25,7 @@ export const moverWithoutBucket = ({
   random: () => 0,
   slots: createSlots(),
   transfers: createTransfers(clock, () => undefined),
+  renewals: new Map(),
   autoscalingOf: () => undefined,
   store,
   bucket: undefined,

@@ -124,6 +124,7 @@ export function teamWorld(storeDir: string, policy = OPEN_TO_ALL) {
       random: Math.random,
       slots: createSlots(),
       transfers: createTransfers(clock, () => undefined),
+      renewals: new Map(),
       autoscalingOf: () => undefined,
     },
     limits: clusterLimits(clock),

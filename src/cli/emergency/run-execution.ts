@@ -115,6 +115,7 @@ function executionDeps(deps: EmergencyDeps): Omit<ExecutionDeps, 'hooks' | 'life
       random,
       slots: createSlots(),
       transfers: createTransfers(clock, ignore),
+      renewals: new Map(),
       autoscalingOf: () => undefined,
     },
     // Acting as the operator that made the point lets the recovery use its pre-filled volumes.

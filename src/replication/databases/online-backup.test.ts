@@ -124,6 +124,7 @@ async function aRegion({ detected = 'process postgres', failing = '', result = {
     secrets: async () => key,
     slots: createSlots(),
     transfers: createTransfers(clock, () => undefined),
+    renewals: new Map(),
     autoscalingOf: () => undefined,
     store: directoryStore(directory),
     bucket: spec.replication.store,

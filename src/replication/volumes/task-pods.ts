@@ -66,7 +66,7 @@ export async function lacksTask(pod: KubeObject, region: Cluster, signal: AbortS
   return (await getOne(sharedClient(region), SECRETS, key, signal)) === undefined;
 }
 
-interface Following extends Site {
+export interface Following extends Site {
   readonly startTimeout: Millis;
   /** The caller has created the Pod's Secret itself. */
   readonly hasTask?: boolean;

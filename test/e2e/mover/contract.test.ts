@@ -42,6 +42,7 @@ test('it meets the contract of replication methods', async () => {
     random: Math.random,
     slots: createSlots(),
     transfers,
+    renewals: new Map(),
     autoscalingOf: () => undefined,
     store,
     bucket: place,

@@ -3,7 +3,7 @@
 import type { StoreSpec } from '../../../api/v1alpha1/dr-scenario-store.ts';
 import type { VolumesSpec } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import type { Autoscaling } from '../../../api/v1alpha1/region-health.ts';
-import type { Clock } from '../../../domain/base/time.ts';
+import type { Clock, Tick } from '../../../domain/base/time.ts';
 import {
   keyOfRepository,
   NEEDS_BUCKET,
@@ -50,6 +50,8 @@ export interface MoverServices {
   readonly random: Random;
   readonly slots: Slots;
   readonly transfers: Transfers;
+  /** When each session of a running task was last renewed. */
+  readonly renewals: Map<string, Tick>;
   /** Absent in a recovery without the operator. */
   readonly waiting?: WaitingMovers;
   /** By `namespace/name` of the scenario. */

@@ -1,12 +1,13 @@
 import { expect, test } from 'vitest';
+import { manualClock } from '../../../../test/support/manual-clock.ts';
 import { memoryCluster } from '../../../../test/support/memory-cluster.ts';
 import { anObject } from '../../../../test/support/objects.ts';
 import { silent } from '../../../../test/support/silent-log.ts';
 import { fieldsAt, textAt } from '../../../api/fields.ts';
-import { instant, type Millis, minutes } from '../../../domain/base/time.ts';
+import { instant, type Millis, minutes, seconds } from '../../../domain/base/time.ts';
 import { type Issue, StoreError } from '../../../system/store/store.ts';
 import type { MoverAccess } from './access.ts';
-import { renewSession } from './credentials.ts';
+import { followMover } from './credentials.ts';
 
 const { signal } = new AbortController();
 const pod = anObject('Pod', 'antipode-data/mover', {
@@ -19,16 +20,37 @@ const issuing: Issue = async ({ scope }) => ({
   expiresAt: instant(0),
 });
 
+type Session = Parameters<typeof followMover>[2]['sessions'][number];
+
 /** @returns the files that a poll adds to the Pod's Secret */
-async function filesAfter(age: Millis, issue: Issue, session: Parameters<typeof renewSession>[2]) {
+function following(issue: Issue, session: Session, clock = manualClock()) {
   const { cluster, put, objects } = memoryCluster('eu-west', { '': ['Secret'] });
-  put(anObject('Secret', 'antipode-data/task'));
   const secrets = async () => ({ accessKeyId: btoa('whole'), secretAccessKey: btoa('secret') });
-  const mover = { store: { issue }, bucket: { s3: { credentialsSecret: 'bucket' } }, secrets, log: silent };
-  await renewSession({ mover, region: cluster } as unknown as MoverAccess, { pod, age }, session, signal);
-  const data = fieldsAt(objects.get('Secret/antipode-data/task'), 'data') ?? {};
-  return Object.fromEntries(Object.keys(data).map((name) => [name, atob(textAt(data, name) ?? '')]));
+  const bucket = { s3: { credentialsSecret: 'bucket' } };
+  const mover = { store: { issue }, bucket, secrets, clock, renewals: new Map(), log: silent };
+  return async (age: Millis) => {
+    put(anObject('Secret', 'antipode-data/task'));
+    const task = { startTimeout: minutes(1), hasTask: true, sessions: [session], age };
+    await followMover(pod, { mover, region: cluster } as unknown as MoverAccess, task, signal);
+    const data = fieldsAt(objects.get('Secret/antipode-data/task'), 'data') ?? {};
+    return Object.fromEntries(Object.keys(data).map((name) => [name, atob(textAt(data, name) ?? '')]));
+  };
 }
+
+const filesAfter = (age: Millis, issue: Issue, session: Session) => following(issue, session)(age);
+
+test.each([3, 100])('polls every %i seconds renew a session once in five minutes', async (interval) => {
+  const clock = manualClock();
+  const poll = following(issuing, ['dr.shop/db', 'Add'], clock);
+  const renewedAt: number[] = [];
+
+  for (let age = 0; age < 1000; age += interval) {
+    if ('session-0' in (await poll(seconds(age)))) renewedAt.push(age);
+    await clock.advance(seconds(interval));
+  }
+
+  expect(renewedAt).toEqual([300, 600, 900]);
+});
 
 test('a long task gets a session with its own scope, in its own file', async () => {
   expect(await filesAfter(minutes(5), issuing, ['dr.shop/db', 'Add', 7])).toEqual({
@@ -39,7 +61,7 @@ test('a long task gets a session with its own scope, in its own file', async () 
   });
 });
 
-test.each([0, 4, 7])('nothing is written after %i minutes', async (age) => {
+test.each([0, 4])('nothing is written after %i minutes', async (age) => {
   expect(await filesAfter(minutes(age), issuing, ['dr.shop/db', 'Add'])).toEqual({});
 });
 

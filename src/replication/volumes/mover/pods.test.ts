@@ -132,7 +132,12 @@ test.each([
       mover: { clock, random: () => requested.length / 10 },
     } as unknown as MoverAccess;
     const pod = { name: 'copy', marks: {}, volume: { claim: 'data', readOnly: true, isSourceReadOnly } };
-    const job = { pod, connection: {}, timeout: seconds(60) } as unknown as MoverJob;
+    const job = {
+      pod,
+      connection: {},
+      operation: { kind: 'Backup' },
+      timeout: seconds(60),
+    } as unknown as MoverJob;
 
     const result = runPod(access, job, {}, signal);
     await clock.advance(seconds(5));

@@ -41,10 +41,10 @@ import { deferred } from '../../../system/runtime/disposal.ts';
 import type { ScenarioName } from '../../scenario.ts';
 import { storageClassNamed } from '../persistent-volumes.ts';
 import { capacityOf, lastCapacityOf } from '../region-capacity.ts';
-import { createPod, followPod, notStarted } from '../task-pods.ts';
+import { createPod, notStarted } from '../task-pods.ts';
 import type { TransferId } from '../transfers.ts';
 import type { MoverAccess, MoverDeps } from './access.ts';
-import { connectionFor, renewSession } from './credentials.ts';
+import { connectionFor, followMover } from './credentials.ts';
 import { uniqueName } from './marks.ts';
 
 // Paces the loops that follow a mover Pod. A watch only ends their pauses early. They still read the Pod themselves,
@@ -253,14 +253,14 @@ export async function runPod(
   let seen = await startPod(access, job, signal);
   using watch = new PodWatch(region, clock);
   using _ = deferred(() => reporting && mover.transfers.end(reporting.scenario, reporting.transfer));
-  const since = clock.tick();
+  const [since, sessions] = [clock.tick(), [[job.repository, useOf(job.operation)]] as const];
   let [checkedAt, startTimeout] = [since, job.timeout];
   for (;;) {
     const age = between(since, clock.tick());
     const untilCheck = REPORT_EVERY - between(checkedAt, clock.tick());
     await watch.pause(seen, { age, limit: millis(Math.max(untilCheck, pauseAfter(age))) }, signal);
     const pod = await getOne(region, PODS, seen.metadata, signal);
-    const run = pod && (await followPod(pod, { region, clock, startTimeout, hasTask: true }, signal));
+    const run = pod && (await followMover(pod, access, { startTimeout, hasTask: true, sessions }, signal));
     if (run === undefined || run.kind === 'PodTerminating')
       return failure('Interrupted', 'the Pod was deleted');
     seen = run.pod;
@@ -280,7 +280,6 @@ export async function runPod(
     const objection = await guard?.(signal);
     if (objection !== undefined) return failure('Interrupted', objection);
     if (run.kind === 'PodEnded') return run.result;
-    await renewSession(access, run, [job.repository, useOf(job.operation)], signal);
     if (run.kind === 'PodRunning' && reporting !== undefined)
       await reportProgress(run.pod, access, reporting, signal);
   }

@@ -13,10 +13,10 @@ import { PODS } from '../../../system/kube/resource-types.ts';
 import type { PutBackRequest } from '../../volume-requests.ts';
 import { LIVE_LABEL, MOVER_LABEL, type PointOwner } from '../kinds.ts';
 import { volumeOfClaim } from '../persistent-volumes.ts';
-import { followPod, whyNotStarted } from '../task-pods.ts';
+import { whyNotStarted } from '../task-pods.ts';
 import { type MoverAccess, type MoverDeps, moverAccess } from './access.ts';
 import { placementOf } from './backup/placement.ts';
-import { connectionFor, renewSession } from './credentials.ts';
+import { connectionFor, followMover } from './credentials.ts';
 import { moverId, moverMarks, moverSelector, uniqueName } from './marks.ts';
 import { startPod } from './pods.ts';
 import { removeMoverObjects } from './remove.ts';
@@ -43,18 +43,16 @@ export async function putBack(request: Request, signal: AbortSignal): Promise<Ob
   const keeper = await currentRepository({ ...restic, isNamedAfterPvc: false }, undefined, access, signal);
   const labelSelector = moverSelector(creator, 'staging', runKey(request));
   const [pod] = await listOf(region, PODS, { namespace: MOVER_NAMESPACE, labelSelector }, signal);
-  const following = { region, clock: mover.clock, startTimeout: snapshotTimeoutOf(volumes) };
-  const run = pod && (await followPod(pod, following, signal));
+  const sessions = [[sourceOf(request, keeper), 'Read'] as const, [keeper, 'Add', 'keeper'] as const];
+  const task = { startTimeout: snapshotTimeoutOf(volumes), sessions };
+  const run = pod && (await followMover(pod, access, task, signal));
   const nodes = users.map((user) => textAt(user, 'spec', 'nodeName'));
   const node = textAt(pod, 'spec', 'nodeName');
   // It would keep the volume from following the application.
   const isInTheWay =
     node !== undefined && nodes.length > 0 && !nodes.includes(node) && !isReadWriteMany(claim);
-  if (run?.kind === 'PodRunning' && !isInTheWay) {
-    await renewSession(access, run, [sourceOf(request, keeper), 'Read'], signal);
-    await renewSession(access, run, [keeper, 'Add', 'keeper'], signal);
+  if (run?.kind === 'PodRunning' && !isInTheWay)
     return { kind: 'waiting', message: `${objectKey(run.pod)} is copying`, isProgressing: true };
-  }
   if ((run?.kind === 'PodStarting' || run?.kind === 'PodOverdue') && !isInTheWay)
     return { kind: 'waiting', message: await whyNotStarted(run.pod, region, signal) };
   await removeMoverObjects(region, labelSelector, signal);

@@ -72,6 +72,7 @@ async function copyUnused(
     secrets: async () => undefined,
     slots: createSlots(),
     transfers: createTransfers(clock, () => undefined),
+    renewals: new Map(),
     autoscalingOf: () => undefined,
     store: directoryStore(directory),
     bucket: undefined,

@@ -30,7 +30,7 @@ import type { PointOwner } from '../../kinds.ts';
 import { volumeOfClaim } from '../../persistent-volumes.ts';
 import type { ReadAhead, Reader } from '../../waiting-movers.ts';
 import { type MoverAccess, moverAccess } from '../access.ts';
-import { renewSession } from '../credentials.ts';
+import { followMover } from '../credentials.ts';
 import { moverId, moverMarks, moverSelector, repositoryFor, uniqueName } from '../marks.ts';
 import {
   bandwidthShare,
@@ -227,6 +227,8 @@ export async function runInReader(
   const volumeIndex = volumes.findIndex((held) => isSame(held.volume, volume));
   const sent = pod.send({ ...task, taskId, volumeIndex }, access);
   if (sent === undefined) return undefined;
+  const sessions = [[repository, 'Add', taskId]] as const;
+  const following = { startTimeout: START_TIMEOUT, hasTask: true, sessions };
   try {
     for (const since = mover.clock.tick(); ;) {
       await waitAtMost(mover.clock, REPORT_EVERY, sent.answered, signal);
@@ -238,8 +240,8 @@ export async function runInReader(
       if (result?.kind === 'Failed' && result.reason === 'Interrupted') return undefined;
       if (result !== undefined || hasEnded) return result;
       publishProgress(sent.progress, mover, reporting);
-      const run = pod.object && { pod: pod.object, age: between(since, mover.clock.tick()) };
-      if (run !== undefined) await renewSession(access, run, [repository, 'Add', taskId], signal);
+      const age = between(since, mover.clock.tick());
+      if (pod.object !== undefined) await followMover(pod.object, access, { ...following, age }, signal);
     }
   } finally {
     mover.transfers.end(reporting.scenario, reporting.transfer);

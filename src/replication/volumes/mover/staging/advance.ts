@@ -25,7 +25,7 @@ import { StoreError } from '../../../../system/store/store.ts';
 import type { StagingProgress } from '../../../volume-requests.ts';
 import { hasVolume } from '../../kinds.ts';
 import { volumeOfClaim, volumesInFolderOf } from '../../persistent-volumes.ts';
-import { followPod, notStarted } from '../../task-pods.ts';
+import { notStarted } from '../../task-pods.ts';
 import { removeMoverObjects } from '../remove.ts';
 import { describeRun, describeStart, recordResult, withWayOut } from './follow-fill.ts';
 import { abandon, mark, observeHandOver, reserve, takeBack } from './hand-over.ts';
@@ -48,7 +48,7 @@ import {
 import type { Staging } from './staging-request.ts';
 import { startFill } from './start-fill.ts';
 import { stopAwaitingNode, stopAwaitingRoom } from './volume-reach.ts';
-import { awaitAnswer, mayHaveStaleMount, withConnection } from './waiting-filler.ts';
+import { awaitAnswer, followFiller, mayHaveStaleMount } from './waiting-filler.ts';
 
 export type Outcome =
   | StagingProgress
@@ -121,11 +121,10 @@ async function observeClaim(
   staging: Staging,
   signal: AbortSignal,
 ): Promise<BusyState | IdleState> {
-  const { region, mover } = staging;
+  const { region } = staging;
   const pod = await getOne(region, PODS, staged.metadata, signal);
   if (pod !== undefined) {
-    const following = { region, clock: mover.clock, startTimeout: snapshotTimeoutOf(staging.volumes) };
-    const run = withConnection(await followPod(pod, following, signal), staged, staging);
+    const run = await followFiller({ pod, staged }, staging, signal);
     // Its Pod would wait until its timeout for a volume that is no longer wanted.
     const isUnbound = (run?.kind === 'PodStarting' || run?.kind === 'PodOverdue') && !hasVolume(staged);
     const because = isUnbound ? await whyUnsuitable(staged, undefined, staging, signal) : undefined;

@@ -56,6 +56,7 @@ const mover = {
   secrets: async () => keySecretData(keyringOf([key])),
   slots: createSlots(),
   transfers: createTransfers(clock, () => undefined),
+  renewals: new Map(),
   autoscalingOf: () => undefined,
   store: { ...EMPTY_STORE, get: async () => undefined },
   bucket: { gcs: { bucket: 'points' } },

@@ -14,7 +14,7 @@ import {
 } from '../../../../domain/data/mover/fill-journal.ts';
 import { explainFailure, isWaitingPod } from '../../../../domain/data/mover/pod.ts';
 import type { RepositoryHealth } from '../../../../domain/data/mover/repository-health.ts';
-import { type BusyState, openTaskOf, runTimeOf } from '../../../../domain/data/mover/staging-state.ts';
+import { type BusyState, runTimeOf } from '../../../../domain/data/mover/staging-state.ts';
 import type { MoverFailure, MoverResult } from '../../../../domain/data/mover/task.ts';
 import {
   afterRestored,
@@ -27,7 +27,6 @@ import { getOne, patchOne, removeOne } from '../../../../system/kube/requests.ts
 import { PERSISTENT_VOLUMES, PVCS } from '../../../../system/kube/resource-types.ts';
 import type { StagingProgress } from '../../../volume-requests.ts';
 import { whyNotStarted } from '../../task-pods.ts';
-import { renewSession } from '../credentials.ts';
 import { REPORT_EVERY, type Reporting, reportProgress } from '../pods.ts';
 import { diagnose, isDamage, updateHealth } from '../repository/health.ts';
 import { goalOf, removeAlias } from './staging.ts';
@@ -57,7 +56,7 @@ export async function describeStart(
 }
 
 export async function describeRun(
-  { pod, staged, age }: AwaitedPod,
+  { pod, age }: AwaitedPod,
   staging: Staging,
   signal: AbortSignal,
 ): Promise<StagingProgress> {
@@ -65,9 +64,6 @@ export async function describeRun(
   const awaitedPod = isWaitingPod(pod) ? undefined : pod;
   const running = { kind: 'waiting', isProgressing: true, awaitedPod } as const;
   if (age < REPORT_EVERY) return { ...running, message: 'restoring its data' };
-  const access = { ...staging, secondKey: staging.volumes?.mover?.credentialsSecret };
-  const taskId = isWaitingPod(pod) ? openTaskOf(staged) : undefined;
-  await renewSession(access, { pod, age }, [staging.restic.repository, 'Read', taskId], signal);
   const progress = await reportProgress(pod, staging, reportingOf(staging), signal);
   return { ...running, message: `restoring its data: ${describeProgress(progress)}` };
 }

@@ -123,6 +123,7 @@ function situation(
     secrets: async () => keySecretData(keyringOf([key])),
     slots: createSlots(),
     transfers: createTransfers(clock, () => undefined),
+    renewals: new Map(),
     autoscalingOf: () => undefined,
     store: { ...EMPTY_STORE, get: async () => new TextEncoder().encode(JSON.stringify({ rotation })) },
     bucket: { gcs: { bucket: 'points' } },

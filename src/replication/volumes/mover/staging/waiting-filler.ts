@@ -13,6 +13,7 @@ import { type BusyState, isSpent, openTaskOf } from '../../../../domain/data/mov
 import type { MoverResult } from '../../../../domain/data/mover/task.ts';
 import type { Occasion } from '../../../../domain/data/mover/waiting.ts';
 import { driverOf } from '../../../../domain/data/volumes/drivers.ts';
+import { snapshotTimeoutOf } from '../../../../domain/data/volumes/snapshots.ts';
 import { KubeError } from '../../../../system/kube/errors.ts';
 import { getOne, removeOne } from '../../../../system/kube/requests.ts';
 import { PVCS } from '../../../../system/kube/resource-types.ts';
@@ -22,6 +23,7 @@ import { volumeOfClaim } from '../../persistent-volumes.ts';
 import { capacityOf } from '../../region-capacity.ts';
 import type { Filler, WaitingPod } from '../../waiting-movers.ts';
 import type { MoverAccess } from '../access.ts';
+import { followMover } from '../credentials.ts';
 import { type MoverJob, startPod, startWithTask, taskOf } from '../pods.ts';
 import { type Duty, WaitingMover, waitWith } from '../waiting-mover.ts';
 import { goalOf } from './staging.ts';
@@ -52,18 +54,27 @@ export const mayHaveStaleMount = (
   at(volume, 'spec', 'csi') === undefined &&
   entryOf(pod, staging)?.hasRefreshed === true;
 
-/** Adds what the status of a waiting Pod does not show. @returns undefined if it is ready for a task */
-export function withConnection(run: PodRun, staged: KubeObject, staging: Staging): PodRun | undefined {
-  const { pod } = run;
+/** Adds what the status of a waiting Pod does not show. @returns undefined if it is ready for a task. @throws KubeError */
+export async function followFiller(
+  { pod, staged }: Held,
+  staging: Staging,
+  signal: AbortSignal,
+): Promise<PodRun | undefined> {
+  const [{ mover, volumes, restic }, filler] = [staging, fillerIn(pod, staging)];
+  const taskId = isWaitingPod(pod) ? openTaskOf(staged) : undefined;
+  const task = taskId === undefined ? undefined : filler?.task(taskId);
+  const age = taskId === undefined ? undefined : elapsed(instant(taskId), mover.clock.now());
+  const isIdle = isWaitingPod(pod) && (taskId === undefined || task?.result !== undefined);
+  const sessions = isIdle ? [] : [[restic.repository, 'Read', taskId] as const];
+  const access = { ...staging, secondKey: volumes?.mover?.credentialsSecret };
+  const following = { startTimeout: snapshotTimeoutOf(volumes), sessions, age };
+  const run = await followMover(pod, access, following, signal);
   if (!isWaitingPod(pod) || (run.kind !== 'PodRunning' && run.kind !== 'PodEnded')) return run;
-  const [filler, taskId] = [fillerIn(pod, staging), openTaskOf(staged)];
-  if (taskId === undefined || isSpent(pod, staged))
+  if (age === undefined || isSpent(pod, staged))
     return run.kind === 'PodRunning' && filler !== undefined ? undefined : { ...run, kind: 'PodWithoutTask' };
   if (run.kind === 'PodEnded') return run;
-  const task = filler?.task(taskId);
   // The task was recorded, but never sent.
   if (task === undefined) filler?.end();
-  const age = elapsed(instant(taskId), staging.mover.clock.now());
   return task?.result === undefined ? { ...run, age } : { kind: 'PodEnded', pod, age, result: task.result };
 }
 
