@@ -3,20 +3,17 @@ import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { Placement } from '../../api/v1alpha1/placement.ts';
 import { answerWithin } from '../../controllers/optional-read.ts';
 import { seconds } from '../../domain/base/time.ts';
-import { orderOf, type Ping } from '../../domain/executions/fencing/orders.ts';
+import { orderOf } from '../../domain/executions/fencing/orders.ts';
 import type { PointManifest } from '../../domain/objects/point-format/point.ts';
 import { findAgent, newToken } from '../../recovery/fencing/agent-mailbox.ts';
 import { readMarker } from '../../replication/points/ownership-marker.ts';
 import type { ScenarioName } from '../../replication/scenario.ts';
 import type { Store } from '../../system/store/store.ts';
 import type { CliContext } from '../context.ts';
+import type { OpenStore } from '../recover/store-options.ts';
 import type { StoredPoint } from './stored-points.ts';
 
 const STORE_TIMEOUT = seconds(5);
-
-/** The scenarios of one command share its store, and wait for a lost region only once. */
-const pings = new WeakMap<Store, Map<string, Ping>>();
-export const pingsThrough = (store: Store): Map<string, Ping> => pings.getOrInsert(store, new Map());
 
 /**
  * The UID of the cluster that the point's installation has last captured in that region. A move's final point, and one
@@ -36,15 +33,18 @@ export async function clusterOf(
   return undefined;
 }
 
-/** Starts the agent's time to answer. @returns false if there is no agent, or the credentials are read-only */
-export async function pingAgent(store: Store, cluster: string, cli: CliContext): Promise<boolean> {
-  if (pingsThrough(store).has(cluster)) return true;
-  await answerWithin(cli.clock, STORE_TIMEOUT, cli.signal, async (signal) => {
+/**
+ * Starts the agent's time to answer, unless an earlier scenario of this command has.
+ * @returns true, false if there is no agent, or why the ping failed
+ */
+export async function pingAgent({ store, agentPings }: OpenStore, cluster: string, cli: CliContext) {
+  if (agentPings.has(cluster)) return true;
+  const answer = await answerWithin(cli.clock, STORE_TIMEOUT, cli.signal, async (signal) => {
     const agent = await findAgent(store, cluster, signal);
     await agent?.mailbox.ping(newToken(cli.random), signal);
-    if (agent) pingsThrough(store).set(cluster, { at: cli.clock.tick(), earlierEcho: agent.report.echo });
+    if (agent) agentPings.set(cluster, { at: cli.clock.tick(), earlierEcho: agent.report.echo });
   });
-  return pingsThrough(store).has(cluster);
+  return answer.kind === 'failed' ? answer.problem : agentPings.has(cluster);
 }
 
 type Source = Readonly<{ store: Store; scenario: ScenarioName; sourceCluster: string | undefined }>;

@@ -30,10 +30,9 @@ import type { Log } from '../../system/runtime/log.ts';
 import { createSlots } from '../../system/runtime/slots.ts';
 import type { SecretReader } from '../../system/store/secrets.ts';
 import type { Store } from '../../system/store/store.ts';
-import { pingsThrough } from './order-fence.ts';
 import { isReleasedInStore } from './stored-scenarios.ts';
 
-export interface EmergencyDeps {
+export interface EmergencyDeps extends Pick<ExecutionDeps, 'agentPings'> {
   readonly objective: Cluster;
   /** Named after the recovery region. */
   readonly target: Cluster;
@@ -148,7 +147,7 @@ function executionDeps(deps: EmergencyDeps): Omit<ExecutionDeps, 'hooks' | 'life
     storePlace: () => place,
     store: () => store,
     agentStore: store,
-    agentPings: pingsThrough(store),
+    agentPings: deps.agentPings,
     isReleased: (label, signal) => isReleasedInStore(label, store, signal),
     announcer: externalDnsPublisher(objective),
     platforms: platformReads(clock),

@@ -14,6 +14,8 @@ import { directoryStore } from '../../../test/support/store/directory-store.ts';
 import { withoutKey } from '../../../test/support/store/keyring.ts';
 import { drExecutionSpec } from '../../api/v1alpha1/dr-execution.ts';
 import { MASS_DELETION_MARKER } from '../../domain/data/points/source-losses.ts';
+import { systemOutside } from '../../outside/system-outside.ts';
+import { AGENTS } from '../../recovery/fencing/agent-mailbox.ts';
 import { fenceBinding, fencePolicy } from '../../recovery/fencing/policy.ts';
 import { recordPrefix } from '../../replication/points/layout.ts';
 import { holdPoint } from '../../replication/points/list.ts';
@@ -24,6 +26,7 @@ import {
 } from '../../replication/points/ownership-marker.ts';
 import { openPoint } from '../../replication/points/points.ts';
 import { RECORDS } from '../../replication/points/records.ts';
+import { StoreError } from '../../system/store/store.ts';
 import { ANTIPODE_VERSION } from '../../system/version.ts';
 import type { CliContext } from '../context.ts';
 import { prepareRecovery, type RecoverOptions } from './recover-plan.ts';
@@ -176,7 +179,11 @@ test.each([
   const files: Record<string, string> = fileOf({});
   const used: Partial<CliContext> = { signal, clock: manualClock(), read: async (path) => files[path] };
   const cli = used as CliContext;
-  const request = { scenario: shop, opened: { store, spec: {}, secrets: async () => undefined }, cluster };
+  const request = {
+    scenario: shop,
+    opened: { store, spec: {}, secrets: async () => undefined, agentPings: new Map() },
+    cluster,
+  };
   const first = await prepareRecovery(request, { ...options, rehearsal: true }, cli);
   if (typeof first === 'string') throw new Error(first);
   const successor = isReal ? { ...shop, spec: first.facts.spec } : undefined;
@@ -185,4 +192,29 @@ test.each([
   expect(await prepareRecovery(request, options, cli)).toMatchObject({
     sourceCluster: isReal ? 'uid' : undefined,
   });
+});
+
+test('the prompt says why the source cannot be ordered to fence itself', async () => {
+  const { signal } = new AbortController();
+  const home = await mkdtemp(join(tmpdir(), 'antipode-ping-'));
+  onTestFinished(() => rm(home, { recursive: true }));
+  const files = withoutKey(directoryStore(home));
+  const { manifest, digest } = await makePoint(files, 0, 'value', signal);
+  await reservePointName(files, manifest.name, ownershipMarkerBody(manifest.capturedAt, shop), signal);
+  const verified = { at: manifest.capturedAt, digest, sourceCluster: 'uid' };
+  await recordVerification(files, manifest.name, verified, signal);
+  const { cluster } = memoryCluster('eu-north', { '': ['Namespace', 'ConfigMap', 'Secret', 'Pod'] });
+  const get: typeof files.get = (key, ...rest) =>
+    key.startsWith(AGENTS)
+      ? Promise.reject(new StoreError('StoreUnauthorized', 'access is denied'))
+      : files.get(key, ...rest);
+  const outside = { ...systemOutside(manualClock(), Math.random, {}), openStore: () => ({ ...files, get }) };
+  const connect = () => ({ ...cluster, close: async () => undefined });
+
+  const { stdout } = await run(
+    ['recover', `${shop.namespace}/${shop.name}`, '--store', home, '--filename', 'new.yaml'],
+    { answer: 'no', files: fileOf({}), cli: { clock: manualClock(), connect, outside } },
+  );
+
+  expect(stdout).toMatch(/is not fenced: .*access is denied/s);
 });

@@ -53,7 +53,7 @@ export interface RecoverOptions extends ScenarioOptions, CommonOptions, YesOptio
 }
 
 export interface Recovery
-  extends Pick<EmergencyDeps, 'target' | 'source' | 'point' | 'store' | 'place' | 'secrets'> {
+  extends Pick<EmergencyDeps, 'target' | 'source' | 'point' | 'store' | 'place' | 'secrets' | 'agentPings'> {
   readonly scenario: ScenarioIdentity;
   /** The kubeconfig context of the target. */
   readonly context: string;
@@ -88,7 +88,7 @@ export async function prepareRecovery(
   cli: CliContext,
 ): Promise<Recovery | string> {
   const { signal } = cli;
-  const { store, secrets } = opened;
+  const { store, secrets, agentPings } = opened;
   const journal = await openJournal(cluster, options.journalNamespace, scenario, signal);
   const fence = await readFence({ cluster, scenario }, signal);
   const earlier = journal.last && isCurrent(journal.last, fence) ? journal.last : undefined;
@@ -132,14 +132,16 @@ export async function prepareRecovery(
   // A finished rehearsal has no successor. Repeating it without the flag shows no prompt.
   const isRehearsal = leavesSource && (options.rehearsal === true || last?.successor === undefined);
   const sourceCluster = isRehearsal ? undefined : await clusterOf(point.manifest, points, store, signal);
-  const [found, isSelfFencing] = await Promise.all([
+  const [found, pinged] = await Promise.all([
     leavesSource ? 'this is a rehearsal' : findSource(point, options, cli),
-    !leavesSource && sourceCluster !== undefined && pingAgent(store, sourceCluster, cli),
+    !leavesSource && sourceCluster !== undefined && pingAgent(opened, sourceCluster, cli),
   ]);
+  const isSelfFencing = pinged === true;
+  const unordered = typeof pinged === 'string' ? `. Nor can it be ordered to fence itself: ${pinged}` : '';
   const unreached = (why: string): string =>
     isSelfFencing
       ? `${sourceRegion} is ordered to fence itself, and its last writes are lost: ${why}. If it is still serving but does not answer through the bucket, both regions will run the application (split-brain risk)`
-      : `${sourceRegion} is not fenced: ${why}. If it is still serving, both regions will run the application (split-brain risk)`;
+      : `${sourceRegion} is not fenced: ${why}${unordered}. If it is still serving, both regions will run the application (split-brain risk)`;
   return {
     sourceCluster,
     source: typeof found === 'string' ? undefined : found,
@@ -150,6 +152,7 @@ export async function prepareRecovery(
     confirmedAt,
     store,
     secrets,
+    agentPings,
     place: placeForPods(opened.spec, written),
     facts: { spec: withoutMoverSecret(written), recorded, fence, isReplacing, isSelfFencing },
     successor: isRehearsal

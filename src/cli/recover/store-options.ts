@@ -3,6 +3,7 @@
 import { resolve } from 'node:path';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { type StoreSpec, store as storeSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
+import type { Ping } from '../../domain/executions/fencing/orders.ts';
 import {
   isPointDigest,
   KEY_SECRET,
@@ -33,6 +34,8 @@ export interface OpenStore {
   readonly spec: StoreSpec;
   /** Provides the key and the user's credentials as if they were the operator's Secrets. */
   readonly secrets: SecretReader;
+  /** By cluster. The scenarios of one command share them, and so wait for a lost region only once. */
+  readonly agentPings: Map<string, Ping>;
 }
 
 const CA = 'command-line-ca';
@@ -117,7 +120,7 @@ async function openStore(options: StoreOptions, cli: CliContext): Promise<OpenSt
     if (name === KEY_SECRET.name) return keyring && keySecretData(keyring);
     return asSecretData(name === CA ? { 'ca.crt': ca } : await credentialsFor(spec, cli));
   };
-  return { store: storeAt(spec, secrets, keyring, cli), spec, secrets };
+  return { store: storeAt(spec, secrets, keyring, cli), spec, secrets, agentPings: new Map() };
 }
 
 /**
