@@ -59,12 +59,13 @@ export async function leaveOrder(
   const left = placement?.state === 'Whole' && placement.left?.tooMany !== true ? placement.left : undefined;
   if (sourceCluster === undefined || placement === undefined || left === undefined) return false;
   const answer = await answerWithin(cli.clock, STORE_TIMEOUT, cli.signal, async (signal) => {
-    const agent = await findAgent(store, sourceCluster, signal);
-    await agent?.mailbox.order(
-      { ...orderOf(scenario, { ...placement, left }, spec), token: agent.report.term },
-      signal,
-    );
-    return agent !== undefined;
+    // The agent reads its orders after it has published a new term, so it finds this order, or this finds that term.
+    for (let token: string | undefined; ;) {
+      const agent = await findAgent(store, sourceCluster, signal);
+      if (agent === undefined || agent.report.term === token) return token !== undefined;
+      token = agent.report.term;
+      await agent.mailbox.order({ ...orderOf(scenario, { ...placement, left }, spec), token }, signal);
+    }
   });
   if (answer.kind === 'failed')
     cli.stderr(`warning: ${left.region} has no order to fence itself: ${answer.problem}\n`);

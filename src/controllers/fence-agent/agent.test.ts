@@ -23,6 +23,7 @@ const ignore = (): void => undefined;
 /** Its API server never completes the write of a fence, so an accepted order stays `Stopping`. */
 async function running() {
   const [clock, files, unreadable] = [manualClock(), new Map<string, Uint8Array>(), new Set<string>()];
+  const beforeReport: (() => Promise<unknown>)[] = [];
   const store: Store = {
     ...directoryStore('/nonexistent'),
     keyring: async () => keyringOf([recoveryKey]),
@@ -31,7 +32,10 @@ async function running() {
       if (unreadable.has(name)) throw new StoreError('StoreUnavailable', 'cannot read it');
       return files.get(name);
     },
-    put: async (name, body) => void files.set(name, body),
+    put: async (name, body) => {
+      if (name.endsWith('report.json')) await beforeReport.shift()?.();
+      files.set(name, body);
+    },
   };
   const west = memoryCluster('west', { '': ['Secret', 'Namespace'] });
   const config = btoa(
@@ -75,7 +79,7 @@ async function running() {
   const order = (name: string, token: string) =>
     mailbox.order({ ...orderOf({ namespace: 'dr', name }, move, scenarioSpec), token }, signal);
   const block = (name: string) => unreadable.add(`antipode/agents/uid/orders/dr.${name}.json`);
-  return { first: await after(2), mailbox, unreadable, after, order, block };
+  return { first: await after(2), mailbox, unreadable, beforeReport, after, order, block };
 }
 
 test.each(['term', 'challenge'] as const)(
@@ -91,6 +95,15 @@ test.each(['term', 'challenge'] as const)(
     expect((await after(7)).accepted).toEqual(['dr.new']);
   },
 );
+
+test('an order that is signed while the agent answers a ping stays valid', async () => {
+  const { first, mailbox, beforeReport, after, order } = await running();
+  beforeReport.push(() => order('shop', first.term));
+
+  await mailbox.ping('next', signal);
+
+  expect((await after(12)).accepted).toEqual(['dr.shop']);
+});
 
 test('neither an unreadable order nor a fence that hangs delays another order', async () => {
   const { first, after, order, block } = await running();

@@ -139,16 +139,19 @@ async function poll(memory: Memory, deps: AgentDeps, signal: AbortSignal): Promi
   await waitAtMost(clock, BUSY_INTERVAL, Promise.all(running), signal);
   // The operator signs its current orders again after each ping, so new tokens invalidate only the withdrawn ones.
   const isRenewed = nonce !== memory.ping && !orders.values().some(({ isOwed }) => isOwed);
-  const term = terms[isRenewed ? 1 : 0];
+  const announced = memory.published?.term === terms[1] ? memory.published : undefined;
+  const term = terms[isRenewed || announced ? 1 : 0];
   const results = [...orders.values()].flatMap(({ known }) => known?.result ?? []);
   const isBusy = orders.values().some((one) => one.running || one.known?.result.state === 'Stopping');
   const report = { term, challenge: `${term}.${memory.nonce}`, echo: nonce, results };
   if (!isDeepStrictEqual(report, memory.published)) await mailbox.publish(report, signal);
   [memory.published, memory.isBusy] = [report, isBusy];
-  if (isRenewed) {
+  // An order may have been signed with the old term while it published the new one, and `recover` signs only once.
+  if (isRenewed && !announced) return poll(memory, deps, signal);
+  if (isRenewed && announced) {
     const data = { generation: btoa(`${generation + 1}`) };
     await cluster.mergePatch(SECRETS, AGENT_SECRET, { data }, signal);
-    memory.ping = nonce;
+    memory.ping = announced.echo;
   }
   return `watching ${store.location} for fence orders`;
 }
