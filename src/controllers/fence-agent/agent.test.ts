@@ -105,6 +105,21 @@ test('an order that is signed while the agent answers a ping stays valid', async
   expect((await after(12)).accepted).toEqual(['dr.shop']);
 });
 
+test('an order that stays unreadable keeps only its own term through later pings', async () => {
+  const { first, mailbox, unreadable, after, order, block } = await running();
+  await order('refused', first.term);
+  block('refused');
+  for (const nonce of ['one', 'two', 'three']) {
+    await mailbox.ping(nonce, signal);
+    await after(6);
+  }
+
+  await order('withdrawn', first.term);
+  unreadable.clear();
+
+  expect((await after(7)).accepted).toEqual(['dr.refused']);
+});
+
 test('neither an unreadable order nor a fence that hangs delays another order', async () => {
   const { first, after, order, block } = await running();
   await order('unreadable', first.challenge);

@@ -5,7 +5,7 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { type AgentReport, agentConfig, type FenceOrder, type OrderResult } from '../../api/fence-agent.ts';
-import { parseJson, textAt } from '../../api/fields.ts';
+import { numberAt, parseJson, textAt } from '../../api/fields.ts';
 import { scenarioLabel } from '../../api/ownership.ts';
 import type { Placement } from '../../api/v1alpha1/placement.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
@@ -62,7 +62,7 @@ interface Memory {
 
 interface Tracked {
   readAt: Tick;
-  /** It may still need the current tokens. */
+  /** It is unread or not yet obeyed, so a ping leaves its tokens valid. The Secret's `owed` has their oldest generation. */
   isOwed: boolean;
   /** The operator has recorded the confirmation, so no failover waits for this order. */
   isSettled?: boolean;
@@ -120,10 +120,13 @@ async function poll(memory: Memory, deps: AgentDeps, signal: AbortSignal): Promi
   }
   memory.readAt = now;
 
-  // It publishes the next generation before it stores that, so both count.
   const generation = Number(decoded(secret, 'generation')) || 0;
-  const terms = [`${config.term}.${generation}`, `${config.term}.${generation + 1}`] as const;
-  const round = { ...deps, cluster, mailbox, memory, secret, terms };
+  const termOf = (count: number): string => `${config.term}.${count}`;
+  const oldestOf = (label: string) => numberAt(parseJson(decoded(secret, 'owed')), label) ?? generation;
+  // It publishes the next generation before it stores that, so that counts too.
+  const termsOf = (label: string) =>
+    Array.from({ length: generation + 2 - oldestOf(label) }, (_, back) => termOf(generation + 1 - back));
+  const round = { ...deps, cluster, mailbox, memory, secret, termsOf };
   for (const label of orders.keys()) if (!labels.includes(label) && !busy.has(label)) orders.delete(label);
   for (const label of new Set(labels).difference(busy)) {
     const tracked = orders.getOrInsert(label, { readAt: now, isOwed: true });
@@ -138,9 +141,9 @@ async function poll(memory: Memory, deps: AgentDeps, signal: AbortSignal): Promi
   const running = [...orders.values()].flatMap((one) => one.running ?? []);
   await waitAtMost(clock, BUSY_INTERVAL, Promise.all(running), signal);
   // The operator signs its current orders again after each ping, so new tokens invalidate only the withdrawn ones.
-  const isRenewed = nonce !== memory.ping && !orders.values().some(({ isOwed }) => isOwed);
-  const announced = memory.published?.term === terms[1] ? memory.published : undefined;
-  const term = terms[isRenewed || announced ? 1 : 0];
+  const isRenewed = nonce !== memory.ping;
+  const announced = memory.published?.term === termOf(generation + 1) ? memory.published : undefined;
+  const term = termOf(isRenewed || announced ? generation + 1 : generation);
   const results = [...orders.values()].flatMap(({ known }) => known?.result ?? []);
   const isBusy = orders.values().some((one) => one.running || one.known?.result.state === 'Stopping');
   const report = { term, challenge: `${term}.${memory.nonce}`, echo: nonce, results };
@@ -148,8 +151,12 @@ async function poll(memory: Memory, deps: AgentDeps, signal: AbortSignal): Promi
   [memory.published, memory.isBusy] = [report, isBusy];
   // An order may have been signed with the old term while it published the new one, and `recover` signs only once.
   if (isRenewed && !announced) return poll(memory, deps, signal);
-  if (isRenewed && announced) {
-    const data = { generation: btoa(`${generation + 1}`) };
+  if (announced) {
+    const owed = [...orders].flatMap(([label, { isOwed }]) => (isOwed ? [[label, oldestOf(label)]] : []));
+    const data = {
+      generation: btoa(`${generation + 1}`),
+      owed: btoa(JSON.stringify(Object.fromEntries(owed))),
+    };
     await cluster.mergePatch(SECRETS, AGENT_SECRET, { data }, signal);
     memory.ping = announced.echo;
   }
@@ -161,7 +168,7 @@ interface Round extends AgentDeps {
   readonly memory: Memory;
   /** Its other keys are the moves that the agent has obeyed, by scenario. */
   readonly secret: unknown;
-  readonly terms: readonly string[];
+  readonly termsOf: (label: string) => readonly string[];
 }
 
 type Ordered = Readonly<{ order: FenceOrder; fence: Placement | undefined }>;
@@ -181,7 +188,7 @@ async function markObeyed(order: FenceOrder, { cluster, secret }: Round, signal:
 
 /** @throws KubeError, StoreError */
 async function follow(label: string, tracked: Tracked, round: Round, signal: AbortSignal): Promise<void> {
-  const { cluster, memory, clock, terms } = round;
+  const { cluster, memory, clock, termsOf } = round;
   // Orders that are not yet obeyed do not queue behind the others.
   const inSlot = <T>(task: string, work: () => Promise<T>) =>
     memory.slots.run({ key: `${task} ${tracked.isOwed}`, limit: ORDERS_AT_ONCE }, signal, work);
@@ -191,7 +198,7 @@ async function follow(label: string, tracked: Tracked, round: Round, signal: Abo
   });
   const isLate = between(tracked.readAt, clock.tick()) > MAX_BREAK;
   if (isLate && order?.token?.endsWith(memory.nonce)) memory.nonce = newToken(round.random);
-  const tokens = terms.flatMap((term) => [term, `${term}.${memory.nonce}`]);
+  const tokens = termsOf(label).flatMap((term) => [term, `${term}.${memory.nonce}`]);
   const obeyed = decoded(round.secret, label);
   const verdict = order ? judgeOrder(order, { region: cluster.name, tokens, fence, obeyed }) : 'ignore';
   tracked.readAt = clock.tick();
