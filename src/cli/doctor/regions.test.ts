@@ -34,3 +34,12 @@ it('doctor reports a single error when there are too few observers', () => {
     { state: 'Wrong', remedy: expect.stringContaining('failover must be started manually') },
   ]);
 });
+
+it("doctor warns that a region has the bucket's key, with the fix", () => {
+  const condition = { type: 'SelfFencing', status: 'True', message: '', lastTransitionTime: '' } as const;
+  const conditions = [{ ...condition, reason: 'BucketKeyInRegion' }];
+
+  expect(checkRegions([{ name: 'eu-west', status: { conditions } }])).toMatchObject([
+    { state: 'Look', remedy: expect.stringContaining('second key') },
+  ]);
+});

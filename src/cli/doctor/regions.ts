@@ -45,6 +45,8 @@ const REMEDIES: Readonly<Partial<Record<RegionHealthReason, string>>> = {
   AgentSilent:
     'check its Pod in the region: kubectl logs -n antipode-system -l app.kubernetes.io/component=fence-agent',
   AgentMissing: "upgrade the region's chart, with bothWays=true",
+  BucketKeyInRegion:
+    'enable a token service (STS), or use a second key or a workload identity: see "Credentials in the regions" in docs/configure/bucket.md',
   NoBucket: 'set the chart value store.s3, store.azure or store.gcs',
   NoProbePassedYet: 'correct the probe, or deploy the endpoint that it checks',
 };
@@ -70,7 +72,8 @@ function checkRegion(region: RegionObject): readonly Finding[] {
   // A region is unreachable because it has failed, but otherwise unhealthy because it is unreachable.
   const cause = isLost(region) ? 'Healthy' : 'Reachable';
   const found = conditions
-    .filter(({ type, status }) => status !== 'True' && !(type === 'SelfFencing' && isOut(region)))
+    .filter(({ status, reason }) => status !== 'True' || reason === 'BucketKeyInRegion')
+    .filter(({ type }) => !(type === 'SelfFencing' && isOut(region)))
     .toSorted((a, b) => Number(b.type === cause) - Number(a.type === cause))
     .map((one) => ({
       ...findingOf(about, one),

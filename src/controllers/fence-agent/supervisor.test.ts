@@ -101,7 +101,7 @@ function supervised(scenarios: readonly KubeObject[]) {
 }
 
 async function watching() {
-  const world = supervised([aScenario(undefined)]);
+  const world = supervised([aScenario('second')]);
   await world.check();
   await world.answer();
   expect(await world.check()).toBe('AgentWatching');
@@ -179,3 +179,15 @@ test("the agent's time to answer begins with a failover, although its region sti
   await answer();
   expect(await isSilent()).toBe(false);
 });
+
+test.each([undefined, 'own'])(
+  "the condition reports that a region has the bucket's key, named %s",
+  async (name) => {
+    const { check, answer } = supervised([aScenario(name)]);
+    await check();
+
+    await answer();
+
+    expect(await check()).toBe('BucketKeyInRegion');
+  },
+);

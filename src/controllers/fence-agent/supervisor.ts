@@ -45,6 +45,7 @@ export interface SupervisorDeps extends Deps<'watched' | 'clock' | 'agentStore' 
 }
 
 interface Contact {
+  hasBucketKey?: boolean;
   /** Forgotten when the region is unreachable, so that its return voids all orders at once. */
   renewed?: Readonly<{ cluster: string; config: string; at: Tick; readAt: Tick }> | undefined;
   ping?: Readonly<{ nonce: string; at: Tick; isTroubled: boolean; isAnswered: boolean }> | undefined;
@@ -67,6 +68,7 @@ const MISSING = lacking('AgentMissing', 'the region has no fence agent');
 const SILENT = lacking('AgentSilent', 'the fence agent does not answer through the bucket');
 const NO_KEY = lacking('AgentUnchecked', 'the fence agent needs a key: set volumes.mover.credentialsSecret');
 const WATCHING = update(SELF_FENCING, 'True', 'AgentWatching', 'the fence agent answers through the bucket');
+const EXPOSED = `${WATCHING.message}, but it and the movers have the bucket's key, which can delete all recovery points`;
 
 /** The region that a running failover leaves, or else an empty string. */
 export function failoverSource(execution: KubeObject): string {
@@ -97,7 +99,7 @@ export function agentSupervisor(deps: SupervisorDeps): Reconcile {
         ? update(SELF_FENCING, 'Unknown', 'AgentUnchecked', `cannot check the fence agent: ${answer.problem}`)
         : answer.value;
     if (found !== undefined) conditions.set(name, found);
-    return after(found === undefined || found === WATCHING ? INTERVAL : RETRY_DELAY);
+    return after(found === undefined || found.status === 'True' ? INTERVAL : RETRY_DELAY);
   };
 }
 
@@ -129,7 +131,8 @@ async function check(
     if (renewed?.cluster === cluster && renewed.config === stored && ageOf(renewed.at) < RENEWAL_INTERVAL)
       contact.renewed = { ...renewed, readAt: at };
     else {
-      const wanted = await configFor(region, cluster, deps, signal);
+      const { config: wanted, hasBucketKey = false } = await configFor(region, cluster, deps, signal);
+      contact.hasBucketKey = hasBucketKey;
       const config = wanted ? Buffer.from(JSON.stringify(wanted)).toString('base64') : null;
       if (config ?? stored)
         await access.cluster.mergePatch(SECRETS, AGENT_SECRET, { data: { config } }, signal);
@@ -142,7 +145,10 @@ async function check(
   const isTroubled = contact.renewed === undefined || verdict !== 'Healthy' || isLeft;
   const { ping: last } = contact;
   const isOld = last?.isTroubled !== isTroubled || (isTroubled && ageOf(last.at) >= TROUBLED_PING_INTERVAL);
-  if (last?.isAnswered && !isOld) return WATCHING;
+  const watching = contact.hasBucketKey
+    ? update(SELF_FENCING, 'True', 'BucketKeyInRegion', EXPOSED)
+    : WATCHING;
+  if (last?.isAnswered && !isOld) return watching;
   const ping =
     last === undefined || last.isAnswered ? { nonce: newToken(deps.random), at: clock.tick() } : last;
   const agent = await findAgent(store, cluster, signal);
@@ -153,7 +159,7 @@ async function check(
   if (!isAnswered) await mailbox.ping(ping.nonce, signal);
   if (ping !== last) deps.agentPings.set(cluster, { at: clock.tick(), earlierEcho: agent?.report.echo });
   contact.ping = { ...ping, isTroubled, isAnswered };
-  if (isAnswered) return WATCHING;
+  if (isAnswered) return watching;
   return ageOf(ping.at) > MAX_AGENT_SILENCE ? SILENT : undefined;
 }
 
@@ -167,13 +173,13 @@ const moverKeysIn = (region: string, { watched, stores, store }: CheckDeps): (st
     return name !== undefined || volumes?.some(({ strategy }) => strategy === 'Mover') ? [name] : [];
   });
 
-/** @returns undefined if the agent would be the first in its region to get the operator's key. @throws KubeError, StoreError */
+/** @returns no config if the agent would be the first in its region to get the operator's key. @throws KubeError, StoreError */
 async function configFor(
   region: string,
   cluster: string,
   deps: CheckDeps,
   signal: AbortSignal,
-): Promise<AgentConfig | undefined> {
+): Promise<{ readonly config?: AgentConfig; readonly hasBucketKey?: boolean }> {
   const { store, secrets, place = {} } = deps;
   const { s3 } = place;
   const { credentialsSecret } = s3 ?? place.azure ?? place.gcs ?? {};
@@ -187,12 +193,14 @@ async function configFor(
   const { credentials: issued, expiresAt } = s3
     ? await regionCredentials({ store, s3, secrets, secondKey }, request, signal)
     : {};
-  if (credentialsSecret !== undefined && expiresAt === undefined && moverKeys.length === 0) return undefined;
+  const isLimited = expiresAt !== undefined || (secondKey ?? credentialsSecret) !== credentialsSecret;
+  const hasBucketKey = credentialsSecret !== undefined && !isLimited;
+  if (hasBucketKey && moverKeys.length === 0) return {};
   const credentials = s3
     ? issued && asSecretData(issued)
     : await read(secondKey ?? credentialsSecret, 'accountKey', 'accessToken', 'serviceAccountKey');
   const named = { credentialsSecret: credentials && 'agent' };
-  return {
+  const config = {
     region,
     cluster,
     term: newToken(deps.random),
@@ -202,4 +210,5 @@ async function configFor(
       : { azure: place.azure && { ...place.azure, ...named }, gcs: place.gcs && { ...place.gcs, ...named } },
     secrets: { agent: { ...credentials, ...(await read(s3?.caSecret, 'ca.crt')) } },
   };
+  return { config, hasBucketKey };
 }
