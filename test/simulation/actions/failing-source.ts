@@ -60,6 +60,7 @@ export const FAILING_SOURCE_ACTIONS: Actions = {
             0.05,
           );
           for (const binding of api.all('ValidatingAdmissionPolicyBinding')) api.remove(binding);
+          world.unfencedAt.set(application, world.now);
           // The operator must not write the fence again before the ReplicaSet has created a Pod.
           world.faults.begin('slow west', 3);
           await world.until(10, () => api.all('Pod', application).length > 0, 0.05);

@@ -119,6 +119,17 @@ function lossBeyond(world: World, move: Move, allowed: number, end: number): str
   return worst && `lost ${Math.round((end - worst.from) / 1000)} s: ${worst.description}`;
 }
 
+/**
+ * A planned move cannot copy what Pods write after a user has removed its fence. If its report admits an unknown loss,
+ * it only has to bring every earlier write.
+ */
+function promisedUntil(world: World, { execution, application, startedAt }: Move): number {
+  const { lossless, achievedRpoMillis, emptyVolumes = 0 } = execution.status?.report ?? {};
+  const isUnknown = lossless === false && achievedRpoMillis === undefined && emptyVolumes === 0;
+  const unfencedAt = world.unfencedAt.get(application) ?? -Infinity;
+  return isUnknown && unfencedAt >= startedAt ? unfencedAt : world.now;
+}
+
 /** A point's age is unknown after the operator's clock has gone back, and a replica's lag if no operator has asked. */
 function mayOmitLoss({ faults, setup }: World, { execution: { status }, application }: Move): boolean {
   const { pointConfirmedAt, pointCapturedAt = '' } = status?.plan ?? {};
@@ -153,7 +164,7 @@ export function checkMove(
       problem && `${spec?.kind} ${metadata.name} reports a loss of ${report?.lost}, but ${problem}`,
     );
   if (spec?.kind !== 'Failover' || report?.lossless === true)
-    judge(lossBeyond(world, move, -Infinity, world.now));
+    judge(lossBeyond(world, move, -Infinity, promisedUntil(world, move)));
   else if ((report?.emptyVolumes ?? 0) > 0) judge(miscounted(world, move));
   else if (report?.achievedRpoMillis === undefined)
     judge(

@@ -96,6 +96,8 @@ export class World implements Surroundings {
   readonly damaged = new Set<string>();
   /** When the last move of each application succeeded. */
   readonly arrivedAt = new Map<string | undefined, number>();
+  /** When a user last removed the fence of each application's source during a move. */
+  readonly unfencedAt = new Map<Application, number>();
   /** All points that were ever shown as verified, and the snapshots that each had then. */
   readonly verifiedPoints = new Map<
     string,
