@@ -217,6 +217,7 @@ function running(rehearse: (signal: AbortSignal) => DryRunProgress | Promise<Dry
   };
   const reviews = createFeasibilityJob({
     ...common,
+    storeAt: common.store,
     queue: { add: () => void (woken.reviews += 1) },
     callers: { add: () => void (woken.scenarios += 1) },
   });

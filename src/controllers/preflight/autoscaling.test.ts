@@ -114,9 +114,10 @@ function setup(nodes: readonly KubeObject[], autoscaling?: Autoscaling) {
 async function checkAll(nodes: readonly KubeObject[], autoscaling?: Autoscaling) {
   const { deps, restoring, moving } = setup(nodes, autoscaling);
   const request = { scenario, spec: scenarioSpec, generation: 1, point: 'point-1', autoscaling };
-  const unknown = { fingerprint: undefined, provider: undefined, outage: undefined };
+  const unknown = { fingerprint: undefined, provider: undefined, outage: undefined, store: {} };
+  const checkDeps = { ...deps, storeAt: () => EMPTY_STORE };
   const { answer, platform } =
-    (await checkFeasibility({ ...request, ...unknown }, undefined, deps, signal)) ?? {};
+    (await checkFeasibility({ ...request, ...unknown }, undefined, checkDeps, signal)) ?? {};
   return {
     periodic: answer?.kind === 'rehearsed' ? answer.findings.map(({ reason }) => reason) : answer,
     unserved: platform?.kind === 'answered' ? platform.value.unserved.map(({ by }) => by) : platform,

@@ -36,6 +36,8 @@ export interface BlobClient {
     signal: AbortSignal,
   ): Promise<{ readonly names: readonly string[]; readonly next: string | undefined }>;
   remove(name: string, signal: AbortSignal): Promise<unknown>;
+  /** Absent for Azure, where only the management API knows an account's region. */
+  region?(prefix: string): Promise<string | undefined>;
 }
 
 export interface BlobService {
@@ -137,6 +139,13 @@ export function blobStore<Credentials extends object>(
     },
     get: (key, signal) => download(key, undefined, signal),
     getRange: download,
+    region: (signal) =>
+      request(
+        async (client) => client.region?.(folder),
+        signal,
+        // An emulator or a proxy may not serve this request.
+        (error) => [400, 403, 404, 405, 501].includes(statusOf(error) ?? 0) && { value: undefined },
+      ),
     list: async (prefix, signal) => {
       checkPrefix(prefix);
       const keys: string[] = [];

@@ -74,5 +74,10 @@ async function connect(
       return { names: files.map((file) => file.name), next: textAt(next, 'pageToken') };
     },
     remove: (file) => bucket.file(file).delete(),
+    // The bucket's metadata has the location too, but roles/storage.objectAdmin may not read it.
+    region: async (prefix) => {
+      const request = { url: `/storage/v1/b/${name}/storageLayout`, queryParameters: { prefix } };
+      return textAt(await bucket.storageTransport.makeRequest(request), 'data', 'location')?.toLowerCase();
+    },
   };
 }

@@ -71,6 +71,8 @@ export interface Store {
   readonly serverEncryption?: (key: string, signal: AbortSignal) => Promise<string | undefined>;
   /** Absent unless the store is an S3 bucket. @throws StoreError */
   readonly history?: (signal: AbortSignal) => Promise<History>;
+  /** Where the bucket is, if its service reports that, as Google does. @throws StoreError */
+  readonly region?: (signal: AbortSignal) => Promise<string | undefined>;
   /** Absent unless the store is an S3 bucket with a key in a Secret. Call it through region-credentials.ts. */
   readonly issue?: Issue;
 }

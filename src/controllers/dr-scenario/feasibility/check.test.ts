@@ -10,6 +10,7 @@ import { manualClock } from '../../../../test/support/manual-clock.ts';
 import { anObject } from '../../../../test/support/objects.ts';
 import { partialCluster } from '../../../../test/support/region.ts';
 import { partialEngine, servicesOf } from '../../../../test/support/services.ts';
+import { directoryStore } from '../../../../test/support/store/directory-store.ts';
 import { transforms as transformsSchema } from '../../../api/v1alpha1/dr-scenario-transforms.ts';
 import { millis, minutes, seconds, type Tick } from '../../../domain/base/time.ts';
 import { NO_PAST_CAPTURES } from '../../../domain/executions/protection/past-captures.ts';
@@ -20,7 +21,7 @@ import { StoreError } from '../../../system/store/store.ts';
 import type { CaptureOutcome } from '../capture/outcome.ts';
 import { decide } from '../decide.ts';
 import type { ScenarioInputs } from '../inputs.ts';
-import { checkFeasibility, type FeasibilityCache } from './check.ts';
+import { checkFeasibility, type FeasibilityCache, type FeasibilityCheckDeps } from './check.ts';
 import { feasibilityRequestOf } from './request.ts';
 import { feasibilityStatus, feasibilityView } from './view.ts';
 
@@ -59,6 +60,7 @@ const complete: DryRunProgress = {
 function setting(
   points: readonly OpenPoint[],
   answers: readonly (DryRunProgress | Error | 'silence')[] = [complete],
+  storeAt: FeasibilityCheckDeps['storeAt'] = () => directoryStore('/unused'),
 ) {
   const clock = manualClock();
   const rehearsed: { point: string; before: DryRunProgress | undefined; keys: readonly string[] }[] = [];
@@ -88,6 +90,7 @@ function setting(
   const deps = {
     clock,
     ...servicesOf(() => engine),
+    storeAt,
     clusters: { objective: cluster, region: () => ({ kind: 'available' as const, cluster }) },
     log: {
       debug: () => undefined,
@@ -333,6 +336,33 @@ describe('the feasibility status', () => {
       captures,
       cache,
     );
+
+  describe('of a Google bucket', () => {
+    const regions: Record<string, string> = { near: 'eu-west-1', far: 'eu-south-1' };
+    const outage = new StoreError('StoreUnavailable', 'no response');
+    const { pass } = setting([aPoint('p1')], [complete], ({ gcs }) => ({
+      ...directoryStore('/unused'),
+      region: async () => regions[gcs?.bucket ?? ''] ?? Promise.reject(outage),
+    }));
+    async function checked(bucket: string, before: object = {}) {
+      const spec = { ...shopSpec, replication: { ...shopSpec.replication, store: { gcs: { bucket } } } };
+      const status = { ...before, recoveryPoint: pointStatus('p1'), acceptedSpec: spec };
+      const inputs = aScenarioInputs({ spec, status });
+      return feasibilityStatus(status, viewOf(inputs, await pass(inputs, undefined)));
+    }
+    const IN_SOURCE = [{ reason: 'StoreInSourceRegion', message: expect.stringContaining('gs://near') }];
+
+    it('has a finding until the bucket is outside the source region', async () => {
+      const near = await checked('near');
+
+      expect(near.feasibility?.findings).toMatchObject(IN_SOURCE);
+      expect((await checked('far', near)).feasibility?.findings).toEqual([]);
+    });
+
+    it('keeps the finding after a restart while the bucket does not answer', async () => {
+      expect((await checked('down', await checked('near'))).feasibility?.findings).toMatchObject(IN_SOURCE);
+    });
+  });
 
   it('is Unknown before the first recovery point', () => {
     const view = viewOf(aScenarioInputs({ status: { acceptedSpec: shopSpec } }), undefined);

@@ -69,6 +69,8 @@ export interface FeasibilityCache {
         readonly capturedAt: string;
       }
     | undefined;
+  /** Undefined until the store of this generation has answered. */
+  readonly store?: { readonly region: string | undefined } | undefined;
   /** Set while the source is down. It narrows the last comparison. */
   readonly lacking?: Lacking | undefined;
   /** Whether a comparison has succeeded for this spec, so that the status has its result. */
@@ -89,7 +91,7 @@ export interface FeasibilityCache {
     | undefined;
 }
 
-export type FeasibilityCheckDeps = Deps<'clusters' | 'points' | 'restorer' | 'clock' | 'log'>;
+export type FeasibilityCheckDeps = Deps<'clusters' | 'points' | 'restorer' | 'storeAt' | 'clock' | 'log'>;
 
 /** Classes, quotas, policies and nodes can change without notice. */
 const REFRESH_INTERVAL = minutes(10);
@@ -123,13 +125,14 @@ export async function checkFeasibility(
   if (!isCheckDue(cache, request, deps.clock.tick())) return cache;
   const { region } = request.spec.recovery;
   let { footprint, comparedAt, lacking } = cache ?? {};
-  let platform = cache?.generation === request.generation ? cache.platform : undefined;
+  let { platform, store } = (cache?.generation === request.generation ? cache : undefined) ?? {};
   const wasCompared =
     platform?.kind === 'answered' || (platform !== undefined && cache?.wasCompared === true);
   try {
     const opened = await openPoint(request, cache, deps, signal);
     if (opened !== cache?.inProgress?.opened) {
       footprint = footprintOf(opened, request);
+      store = { region: await deps.storeAt(request.store, request.scenario).region?.(signal) };
       if (request.sourceOutage === undefined) {
         platform = await comparePlatforms(checkPlatform, opened, request, deps, signal);
         lacking = undefined;
@@ -144,7 +147,7 @@ export async function checkFeasibility(
     const result = await withinDeadline(deps.clock, PASS_DEADLINE, signal, (limited) =>
       runPass(request, cache, opened, deps, limited),
     );
-    return { ...result, footprint, platform, comparedAt, lacking, wasCompared };
+    return { ...result, footprint, store, platform, comparedAt, lacking, wasCompared };
   } catch (error) {
     signal.throwIfAborted();
     const isTimeout = error instanceof DeadlineExceededError;
@@ -152,7 +155,7 @@ export async function checkFeasibility(
     const fields = { scenario: keyText(request.scenario), cluster: region };
     deps.log.warn({ ...fields, error: describeError(error) }, 'the feasibility check could not run');
     const { point, generation } = request;
-    const known = { graph: undefined, lacks: [], ...cache, footprint, platform, lacking, wasCompared };
+    const known = { graph: undefined, lacks: [], ...cache, footprint, store, platform, lacking, wasCompared };
     return { ...known, point, generation, fingerprint: undefined, ...skippedResult(message, deps) };
   }
 }

@@ -7,6 +7,7 @@ import { memoryCluster } from '../../../../test/support/memory-cluster.ts';
 import { anObject, aWorkload } from '../../../../test/support/objects.ts';
 import { point } from '../../../../test/support/overview/fixtures.ts';
 import { partialEngine, servicesOf } from '../../../../test/support/services.ts';
+import { directoryStore } from '../../../../test/support/store/directory-store.ts';
 import { objectKey } from '../../../api/object.ts';
 import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import { minutes } from '../../../domain/base/time.ts';
@@ -76,6 +77,7 @@ function setup() {
       clock,
       log,
       ...servicesOf(() => engine),
+      storeAt: () => directoryStore('/unused'),
       clusters: { objective: recovery.cluster, region },
     };
     if (request !== undefined)

@@ -87,6 +87,7 @@ async function region(
       const request = {
         scenario: { namespace: 'dr', name, uid: '1' },
         spec: { ...app(name).spec, resources: { namespaces: [name, ...further] } },
+        store: {},
         generation: 1,
         point: 'p',
         fingerprint: undefined,

@@ -25,6 +25,8 @@ export interface FeasibilityRequest {
   readonly scenario: RestoringScenario;
   /** Refers to the store that holds the point. */
   readonly spec: DRScenarioSpec;
+  /** The store of new points. */
+  readonly store: DRScenarioSpec['replication']['store'];
   readonly generation: number;
   /** Name of the newest point. */
   readonly point: string;
@@ -98,6 +100,7 @@ export function feasibilityRequestOf(
     },
     spec:
       manifest === undefined ? specToRead(newest ?? {}, status.acceptedSpec, effectiveSpec) : effectiveSpec,
+    store: effectiveSpec.replication.store,
     generation: acceptedGeneration ?? 0,
     point,
     fingerprint: manifest === undefined ? undefined : fingerprintOf(manifest),

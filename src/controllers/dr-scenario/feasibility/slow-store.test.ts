@@ -5,6 +5,7 @@ import { manualClock } from '../../../../test/support/manual-clock.ts';
 import { partialCluster } from '../../../../test/support/region.ts';
 import { servicesOf } from '../../../../test/support/services.ts';
 import { silent } from '../../../../test/support/silent-log.ts';
+import { directoryStore } from '../../../../test/support/store/directory-store.ts';
 import { type Millis, minutes, seconds } from '../../../domain/base/time.ts';
 import { NO_PAST_CAPTURES } from '../../../domain/executions/protection/past-captures.ts';
 import { decide } from '../decide.ts';
@@ -42,7 +43,8 @@ function startCheck(takes: Millis) {
     typeFor: async () => undefined,
   });
   const clusters = { objective: cluster, region: () => ({ kind: 'available' as const, cluster }) };
-  const deps = { clock, ...servicesOf(() => engine), clusters, log: silent };
+  const storeAt = () => directoryStore('/unused');
+  const deps = { clock, ...servicesOf(() => engine), storeAt, clusters, log: silent };
   return { clock, reviewed: checkFeasibility(request, undefined, deps, never) };
 }
 

@@ -29,6 +29,7 @@ import { planFindings } from '../../../domain/executions/feasibility/feasibility
 import { type Forecast, forecast } from '../../../domain/executions/feasibility/forecast.ts';
 import {
   route53Notes,
+  STORE_FIELD,
   snapshotFindings,
   storeFindings,
 } from '../../../domain/executions/feasibility/source-region/services.ts';
@@ -179,6 +180,7 @@ export function feasibilityView(
         ];
   const recovery = isFailedOver ? failedOverResult(activeRegion) : (platform?.dryRun ?? NO_POINT);
   const { volumes, conditions = [] } = inputs.parsed.status;
+  const earlier = inputs.parsed.status.feasibility?.findings ?? [];
   const verdict = decideFeasibility({
     rpo: rpoOf(effectiveSpec),
     rto: parseDuration(effectiveSpec.objectives.rto) ?? millis(0),
@@ -200,12 +202,13 @@ export function feasibilityView(
     region:
       isFailedOver || graph === undefined
         ? []
-        : (standing?.shortages ??
-          inputs.parsed.status.feasibility?.findings.filter(({ reason }) => reason === 'RegionTooSmall') ??
-          []),
+        : (standing?.shortages ?? earlier.filter(({ reason }) => reason === 'RegionTooSmall')),
     platform: platform?.findings ?? [],
     store: [
-      ...storeFindings(effectiveSpec, providerRegion),
+      // A bucket cannot report its region while that region is down.
+      ...(effectiveSpec.replication.store.gcs !== undefined && cache?.store === undefined
+        ? earlier.filter(({ object }) => object === STORE_FIELD)
+        : storeFindings(effectiveSpec, providerRegion, cache?.store?.region)),
       ...snapshotFindings(volumes ?? [], providerRegion),
     ],
     lacks,

@@ -12,6 +12,7 @@ const scenario = { namespace: 'dr', name: 'shop', uid: '1' };
 const request = {
   scenario,
   spec: shopSpec,
+  store: {},
   generation: 1,
   point: 'p1',
   fingerprint: undefined,

@@ -16,7 +16,7 @@ export function bucketUrl({ s3, azure, gcs }: StoreSpec): string | undefined {
 }
 
 /** The settings of whichever storage service the store uses. Undefined for a directory. */
-export const bucketOf = (store: StoreSpec): Pick<GcsStoreSpec, 'prefix' | 'credentialsSecret'> | undefined =>
+export const bucketOf = (store: StoreSpec): Omit<GcsStoreSpec, 'bucket'> | undefined =>
   store.s3 ?? store.azure ?? store.gcs;
 
 export const isBucket = (store: StoreSpec): boolean => bucketOf(store) !== undefined;

@@ -16,10 +16,10 @@ describe('an object store in the source region', () => {
   it('is reported with the bucket, the region and the remedy', () => {
     expect(storeFindings(bucket({ region: 'eu-west-1' }), 'eu-west-1')).toEqual([
       {
-        object: 'spec.replication.store.s3',
+        object: 'spec.replication.store',
         reason: 'StoreInSourceRegion',
         message:
-          'bucket points is in eu-west-1, the same region as the source west: no recovery point would be readable during an outage of that region',
+          's3://points is in eu-west-1, the same region as the source west: no recovery point would be readable during an outage of that region',
         remedy: 'store recovery points in a bucket in another region',
       },
     ]);
@@ -34,7 +34,24 @@ describe('an object store in the source region', () => {
     },
   );
 
+  it('is detected from the region that Google reports, whatever the endpoint is called', () => {
+    const spec = specWith({ gcs: { bucket: 'points', endpoint: 'https://europe-west1.example.com' } });
+
+    expect(storeFindings(spec, 'europe-west4', 'europe-west4')).toHaveLength(1);
+    expect(storeFindings(spec, 'europe-west1', 'eur4')).toEqual([]);
+  });
+
+  it("is detected from the host name of Azure's custom endpoint", () => {
+    const azure = { account: 'acme', container: 'points', endpoint: 'https://blob.westeurope.example.com' };
+
+    expect(storeFindings(specWith({ azure }), 'westeurope')).toHaveLength(1);
+  });
+
   it.each([
+    [
+      'an Azure account, whose region is unknown',
+      specWith({ azure: { account: 'acme', container: 'points' } }),
+    ],
     ['a bucket of another region', bucket({ region: 'eu-north-1' })],
     ['an endpoint in another region', bucket({ endpoint: 'https://s3.eu-west-10.example.com' })],
     [

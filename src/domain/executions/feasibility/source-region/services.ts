@@ -5,28 +5,32 @@
 
 import type { DRScenarioSpec } from '../../../../api/v1alpha1/dr-scenario.ts';
 import type { VolumeStatus } from '../../../../api/v1alpha1/dr-scenario-volumes.ts';
+import { bucketOf, bucketUrl } from '../../../objects/point-format/store-url.ts';
 import type { Finding, MissingDependency } from '../../../records/scenario/feasibility-finding.ts';
 import { hostContainsRegion } from '../missing-dependencies/hosts.ts';
 
+export const STORE_FIELD = 'spec.replication.store';
+
 /**
- * For a custom S3 endpoint only the host name indicates the location, because its `region` is often just a default.
+ * AWS rejects a wrong `region`, and Google reports it. For other S3 servers, whose `region` is often just a default, and
+ * for Azure, only the host name of a custom endpoint indicates the location.
  * @param providerRegion the source's provider region, such as `eu-west-1`; undefined until it is known
+ * @param reported the region that the store reports, if any
  */
 export function storeFindings(
-  { source, replication }: DRScenarioSpec,
+  { source, replication: { store } }: DRScenarioSpec,
   providerRegion: string | undefined,
+  reported?: string,
 ): readonly Finding[] {
-  const { s3 } = replication.store;
-  if (s3 === undefined || providerRegion === undefined) return [];
-  const isInSourceRegion =
-    s3.endpoint === undefined
-      ? s3.region === providerRegion
-      : hostContainsRegion(new URL(s3.endpoint).hostname, providerRegion);
+  if (providerRegion === undefined) return [];
+  const endpoint = bucketOf(store)?.endpoint;
+  const region = reported ?? (endpoint === undefined ? store.s3?.region : undefined);
+  const isInHost = endpoint !== undefined && hostContainsRegion(new URL(endpoint).hostname, providerRegion);
+  const isInSourceRegion = region === undefined ? isInHost : region === providerRegion;
   if (!isInSourceRegion) return [];
-  const where = s3.endpoint === undefined ? '' : ` at ${s3.endpoint}`;
-  const message = `bucket ${s3.bucket}${where} is in ${providerRegion}, the same region as the source ${source.region}: no recovery point would be readable during an outage of that region`;
+  const message = `${bucketUrl(store)} is in ${providerRegion}, the same region as the source ${source.region}: no recovery point would be readable during an outage of that region`;
   const remedy = 'store recovery points in a bucket in another region';
-  return [{ object: 'spec.replication.store.s3', reason: 'StoreInSourceRegion', message, remedy }];
+  return [{ object: STORE_FIELD, reason: 'StoreInSourceRegion', message, remedy }];
 }
 
 /** Snapshots that are the only copy of the data must not be stored only in the source region. */
