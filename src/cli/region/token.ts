@@ -1,6 +1,7 @@
 /**
  * Obtains a token that does not expire for a region's ServiceAccount. It comes from a Secret, because API servers limit
  * the lifetime of requested tokens, some to one day, and a region that is down for longer could not be fenced.
+ * Nor is it rotated: an operator that is restored from a backup, or whose Secret comes from Git, would be locked out.
  */
 import { textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
