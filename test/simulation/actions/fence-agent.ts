@@ -326,7 +326,10 @@ export const FENCE_AGENT_ACTIONS: Actions = {
         files.length === 0
           ? []
           : choice(label, () => {
-              for (const [name, body] of files) world.bucket.objects.set(folderOf(region) + name, body);
+              for (const [name, body] of files) {
+                world.bucket.objects.set(folderOf(region) + name, body);
+                world.planted.set(folderOf(region) + name, body);
+              }
               world.meddledAt = world.now;
               world.faults.begin(`meddled with the folder of ${region.name}`, 1);
             }),

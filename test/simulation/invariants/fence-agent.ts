@@ -14,6 +14,7 @@ import {
   movesOf,
   type Scenario,
 } from '../world/resources.ts';
+import { uidOf } from '../world/strangers.ts';
 import type { World } from '../world/world.ts';
 import { fenceOf } from './fences.ts';
 import type { Stopwatch } from './stopwatch.ts';
@@ -30,6 +31,8 @@ const STOP_SECONDS = 70;
 const SILENCE_MILLIS = 11_000;
 /** A list of the orders, a ping and the two reads of its own cluster, every five seconds. */
 const IDLE_REQUESTS = 52;
+/** A planted file may be replaced by a valid order at any time, so each poll reads it. */
+const PER_PLANTED_ORDER = 13;
 
 /** A Pod with the only copy of its data is isolated instead of stopped. */
 const serves = (region: ModelCluster, application: Application): boolean =>
@@ -233,10 +236,14 @@ export function checkReturns(world: World, stopwatch: Stopwatch): void {
 export function agentRequestCheck(world: World): (isIdle: boolean) => void {
   return (isIdle) => {
     for (const agent of world.agents) {
+      const planted = [...world.planted].filter(
+        ([key, body]) =>
+          key.includes(`/${uidOf(agent.region)}/orders/`) && world.bucket.objects.get(key) === body,
+      );
       world.judge(
         'too-many-requests',
         isIdle &&
-          agent.requests > IDLE_REQUESTS &&
+          agent.requests > IDLE_REQUESTS + planted.length * PER_PLANTED_ORDER &&
           `the ${agent.name} sent ${agent.requests} requests in an idle minute`,
       );
       agent.requests = 0;

@@ -79,6 +79,8 @@ export class World implements Surroundings {
   readonly regionalBackups = new Map<string, readonly ApiObject[]>();
   /** When someone last put a file into a fence agent's folder. */
   meddledAt = 0;
+  /** The last file that they put at each key. */
+  readonly planted = new Map<string, Uint8Array>();
   /** Runs the task of the last prune Pod again, as if a node that was cut off had only started it now. */
   repeatPrune: (() => void) | undefined;
   /** The region of each prune so far. */
