@@ -97,6 +97,8 @@ test('the source fences itself in a recovery without an operator', { timeout }, 
     '-lapp.kubernetes.io/name=antipode',
     '--for=delete',
   );
+  // Clearing what the failover above has left would precede the order, and add 15 s.
+  await site.clusters.recovery.kubectl(['delete', 'namespace', 'shop', 'shop-data', '--timeout=5m']);
   const withoutSource = `only=$(mktemp); kubectl config view --raw --minify --context eu-north >"$only"; export KUBECONFIG=$only
     key=$PWD/recovery.key; cd "$(mktemp -d)"; cp "$key" .\n`;
 
@@ -104,7 +106,8 @@ test('the source fences itself in a recovery without an operator', { timeout }, 
     site.follow(
       'recover/without-the-operator',
       'Recover the application',
-      (text) => withoutSource + text.replace(/^antipode recover .*/m, '$& --yes'),
+      (text) =>
+        withoutSource + text.replace(/^antipode points .*/m, '').replace(/^antipode recover .*/m, '$& --yes'),
     ),
   );
 
