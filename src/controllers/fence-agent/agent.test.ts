@@ -9,6 +9,8 @@ import { orderOf } from '../../domain/executions/fencing/orders.ts';
 import { AGENT_SECRET } from '../../domain/objects/own-names.ts';
 import { agentKey, findAgent, mailboxOf } from '../../recovery/fencing/agent-mailbox.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
+import { KubeError } from '../../system/kube/errors.ts';
+import { SECRETS } from '../../system/kube/resource-types.ts';
 import { type Store, StoreError } from '../../system/store/store.ts';
 import { runFenceAgent } from './agent.ts';
 
@@ -42,8 +44,17 @@ async function running() {
     JSON.stringify({ region: 'west', cluster: 'uid', term: 'a', key, store: {}, secrets: {} }),
   );
   west.put({ apiVersion: 'v1', kind: 'Secret', metadata: AGENT_SECRET, data: { config } });
+  const secret = {
+    isRefused: false,
+    set: (name: string, text: string) =>
+      west.cluster.mergePatch(SECRETS, AGENT_SECRET, { data: { [name]: btoa(text) } }, signal),
+  };
   const cluster: Cluster = {
     ...west.cluster,
+    mergePatch: async (...request) => {
+      if (secret.isRefused) throw new KubeError('Forbidden', 'a policy denies it', { cluster: 'west' });
+      return west.cluster.mergePatch(...request);
+    },
     get: async (type, ...rest) => {
       if (type.kind === 'Secret') return west.cluster.get(type, ...rest);
       const namespace = {
@@ -79,7 +90,7 @@ async function running() {
   const order = (name: string, token: string) =>
     mailbox.order({ ...orderOf({ namespace: 'dr', name }, move, scenarioSpec), token }, signal);
   const block = (name: string) => unreadable.add(`antipode/agents/uid/orders/dr.${name}.json`);
-  return { first: await after(2), mailbox, unreadable, beforeReport, after, order, block };
+  return { first: await after(2), mailbox, unreadable, beforeReport, secret, after, order, block };
 }
 
 test.each(['term', 'challenge'] as const)(
@@ -149,3 +160,81 @@ test.each([
     expect((await after(7)).accepted).toEqual(accepted);
   },
 );
+
+test('an order that replaces a void one during a ping stays valid, although its first read fails', async () => {
+  const { first, mailbox, unreadable, beforeReport, after, order, block } = await running();
+  await order('shop', 'void');
+  await after(6);
+  beforeReport.push(() => order('shop', first.term).then(() => block('shop')));
+  await mailbox.ping('next', signal);
+  await after(6);
+
+  unreadable.clear();
+
+  expect((await after(7)).accepted).toEqual(['dr.shop']);
+});
+
+test('an order that was unreadable during a ping loses its term once it is found withdrawn', async () => {
+  const { first, mailbox, unreadable, after, order, block } = await running();
+  await order('shop', 'void');
+  block('shop');
+  await mailbox.ping('next', signal);
+  await after(6);
+  unreadable.clear();
+  await after(6);
+
+  await order('shop', first.term);
+
+  expect((await after(7)).accepted).toEqual([]);
+});
+
+test('a ping is not answered until the Secret can record that it voids the term', async () => {
+  const { mailbox, secret, after, order } = await running();
+  secret.isRefused = true;
+  await mailbox.ping('one', signal);
+  const { term } = await after(6);
+  await mailbox.ping('two', signal);
+  expect((await after(12)).echo).toBe('one');
+
+  secret.isRefused = false;
+  expect((await after(6)).echo).toBe('two');
+  await order('withdrawn', term);
+
+  expect((await after(7)).accepted).toEqual([]);
+});
+
+test.each([-1, -1e12, 0.5, 99])('a damaged generation %d in owed counts as absent', async (oldest) => {
+  const { first, mailbox, secret, after, order } = await running();
+  await mailbox.ping('next', signal);
+  const renewed = await after(6);
+  await secret.set('owed', JSON.stringify({ 'dr.old': oldest, 'dr.new': oldest }));
+
+  await order('old', first.term);
+  await order('new', renewed.term);
+
+  expect((await after(7)).accepted).toEqual(['dr.new']);
+});
+
+test('an order may be owed for any number of generations', async () => {
+  const { first, secret, after, order } = await running();
+  await secret.set('owed', '{"dr.shop":0}');
+  await secret.set('generation', `${2 ** 33}`);
+
+  await order('shop', first.term);
+
+  expect((await after(7)).accepted).toEqual(['dr.shop']);
+});
+
+test('a restore of etcd does not bring a void term back', async () => {
+  const { first, mailbox, secret, after, order } = await running();
+  for (const nonce of ['one', 'two']) {
+    await mailbox.ping(nonce, signal);
+    await after(6);
+  }
+  const before = await after(6);
+
+  await secret.set('generation', '0');
+  await order('withdrawn', first.term);
+
+  expect(await after(7)).toMatchObject({ accepted: [], term: before.term });
+});

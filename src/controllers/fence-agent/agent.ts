@@ -4,6 +4,7 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
+import { z } from 'zod';
 import { type AgentReport, agentConfig, type FenceOrder, type OrderResult } from '../../api/fence-agent.ts';
 import { numberAt, parseJson, textAt } from '../../api/fields.ts';
 import { scenarioLabel } from '../../api/ownership.ts';
@@ -54,6 +55,8 @@ interface Memory {
   readAt?: Tick;
   opened?: { readonly text: string; readonly store: Store; readonly cluster: Cluster };
   published?: AgentReport;
+  /** Its last write of the generation, which a restore of etcd may undo. */
+  written?: unknown;
   isBusy?: boolean;
   /** By scenario. Each is followed on its own, so that a slow or unreadable one delays no other. */
   readonly orders: Map<string, Tracked>;
@@ -62,7 +65,9 @@ interface Memory {
 
 interface Tracked {
   readAt: Tick;
-  /** It is unread or not yet obeyed, so a ping leaves its tokens valid. The Secret's `owed` has their oldest generation. */
+  /** The term that was published when its last read began. */
+  readIn?: string | undefined;
+  /** It is unread or not yet obeyed. */
   isOwed: boolean;
   /** The operator has recorded the confirmation, so no failover waits for this order. */
   isSettled?: boolean;
@@ -92,8 +97,12 @@ export async function runFenceAgent(deps: AgentDeps, signal: AbortSignal): Promi
   }
 }
 
+/** The Secret's `owed`: by scenario, the oldest generation that pings have left valid for an unread or unfinished order. */
+const owedOrders = z.record(z.string(), z.int().nonnegative()).catch({});
+
 const decoded = (secret: unknown, key: string): string =>
   Buffer.from(textAt(secret, 'data', key) ?? '', 'base64').toString();
+const generationOf = (secret: unknown): number => Number.parseInt(decoded(secret, 'generation'), 10) || 0;
 
 /** @returns what the agent is doing. @throws KubeError, StoreError */
 async function poll(memory: Memory, deps: AgentDeps, signal: AbortSignal): Promise<string> {
@@ -120,12 +129,16 @@ async function poll(memory: Memory, deps: AgentDeps, signal: AbortSignal): Promi
   }
   memory.readAt = now;
 
-  const generation = Number(decoded(secret, 'generation')) || 0;
+  const newest = generationOf(secret) < generationOf(memory.written) ? memory.written : secret;
+  const generation = generationOf(newest);
   const termOf = (count: number): string => `${config.term}.${count}`;
-  const oldestOf = (label: string) => numberAt(parseJson(decoded(secret, 'owed')), label) ?? generation;
-  // It publishes the next generation before it stores that, so that counts too.
-  const termsOf = (label: string) =>
-    Array.from({ length: generation + 2 - oldestOf(label) }, (_, back) => termOf(generation + 1 - back));
+  const stored = owedOrders.parse(parseJson(decoded(newest, 'owed')));
+  const oldestOf = (label: string) => Math.min(numberAt(stored, label) ?? generation, generation);
+  const termsOf = (label: string, token = '') => {
+    const count = Number.parseInt(token.slice(config.term.length + 1), 10);
+    // It publishes the next generation before it stores that, so that counts too.
+    return count >= oldestOf(label) && count <= generation + 1 ? [termOf(count)] : [];
+  };
   const round = { ...deps, cluster, mailbox, memory, secret, termsOf };
   for (const label of orders.keys()) if (!labels.includes(label) && !busy.has(label)) orders.delete(label);
   for (const label of new Set(labels).difference(busy)) {
@@ -141,26 +154,27 @@ async function poll(memory: Memory, deps: AgentDeps, signal: AbortSignal): Promi
   const running = [...orders.values()].flatMap((one) => one.running ?? []);
   await waitAtMost(clock, BUSY_INTERVAL, Promise.all(running), signal);
   // The operator signs its current orders again after each ping, so new tokens invalidate only the withdrawn ones.
-  const isRenewed = nonce !== memory.ping;
   const announced = memory.published?.term === termOf(generation + 1) ? memory.published : undefined;
-  const term = termOf(isRenewed || announced ? generation + 1 : generation);
+  const term = termOf(nonce !== memory.ping || announced ? generation + 1 : generation);
   const results = [...orders.values()].flatMap(({ known }) => known?.result ?? []);
   const isBusy = orders.values().some((one) => one.running || one.known?.result.state === 'Stopping');
-  const report = { term, challenge: `${term}.${memory.nonce}`, echo: nonce, results };
+  // Each ping gets a term of its own, so the next one is answered only once this one is stored.
+  const echo = announced ? announced.echo : nonce;
+  const report = { term, challenge: `${term}.${memory.nonce}`, echo, results };
   if (!isDeepStrictEqual(report, memory.published)) await mailbox.publish(report, signal);
   [memory.published, memory.isBusy] = [report, isBusy];
   // An order may have been signed with the old term while it published the new one, and `recover` signs only once.
-  if (isRenewed && !announced) return poll(memory, deps, signal);
-  if (announced) {
-    const owed = [...orders].flatMap(([label, { isOwed }]) => (isOwed ? [[label, oldestOf(label)]] : []));
-    const data = {
-      generation: btoa(`${generation + 1}`),
-      owed: btoa(JSON.stringify(Object.fromEntries(owed))),
-    };
+  if (nonce !== memory.ping && !announced) return poll(memory, deps, signal);
+  const next = announced ? generation + 1 : generation;
+  const open = [...orders].filter(([, one]) => one.isOwed || (one.readIn !== term && !one.isSettled));
+  const older = open.map(([label]) => [label, oldestOf(label)] as const).filter(([, count]) => count < next);
+  const owed = Object.fromEntries(older);
+  const data = { generation: btoa(`${next}`), owed: btoa(JSON.stringify(owed)) };
+  if (next !== generationOf(secret) || !isDeepStrictEqual(owed, stored))
     await cluster.mergePatch(SECRETS, AGENT_SECRET, { data }, signal);
-    memory.ping = announced.echo;
-  }
-  return `watching ${store.location} for fence orders`;
+  memory.written = { data };
+  if (announced) memory.ping = echo;
+  return nonce === memory.ping ? `watching ${store.location} for fence orders` : poll(memory, deps, signal);
 }
 
 interface Round extends AgentDeps {
@@ -168,7 +182,7 @@ interface Round extends AgentDeps {
   readonly memory: Memory;
   /** Its other keys are the moves that the agent has obeyed, by scenario. */
   readonly secret: unknown;
-  readonly termsOf: (label: string) => readonly string[];
+  readonly termsOf: (label: string, token?: string) => readonly string[];
 }
 
 type Ordered = Readonly<{ order: FenceOrder; fence: Placement | undefined }>;
@@ -189,6 +203,7 @@ async function markObeyed(order: FenceOrder, { cluster, secret }: Round, signal:
 /** @throws KubeError, StoreError */
 async function follow(label: string, tracked: Tracked, round: Round, signal: AbortSignal): Promise<void> {
   const { cluster, memory, clock, termsOf } = round;
+  const readIn = memory.published?.term;
   // Orders that are not yet obeyed do not queue behind the others.
   const inSlot = <T>(task: string, work: () => Promise<T>) =>
     memory.slots.run({ key: `${task} ${tracked.isOwed}`, limit: ORDERS_AT_ONCE }, signal, work);
@@ -198,10 +213,10 @@ async function follow(label: string, tracked: Tracked, round: Round, signal: Abo
   });
   const isLate = between(tracked.readAt, clock.tick()) > MAX_BREAK;
   if (isLate && order?.token?.endsWith(memory.nonce)) memory.nonce = newToken(round.random);
-  const tokens = termsOf(label).flatMap((term) => [term, `${term}.${memory.nonce}`]);
+  const tokens = termsOf(label, order?.token).flatMap((term) => [term, `${term}.${memory.nonce}`]);
   const obeyed = decoded(round.secret, label);
   const verdict = order ? judgeOrder(order, { region: cluster.name, tokens, fence, obeyed }) : 'ignore';
-  tracked.readAt = clock.tick();
+  [tracked.readAt, tracked.readIn] = [clock.tick(), readIn];
   tracked.isOwed = verdict === 'fence';
   tracked.isSettled = order?.move.closedAt !== undefined;
   const isAnswered = order && tracked.known && isAnswerTo(tracked.known.result, order.move);
