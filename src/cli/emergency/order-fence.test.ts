@@ -5,18 +5,24 @@ import { plannedMove } from '../../../test/support/moves.ts';
 import { directoryStore } from '../../../test/support/store/directory-store.ts';
 import { aKey, keyringOf } from '../../../test/support/store/keyring.ts';
 import { agentKey, mailboxOf } from '../../recovery/fencing/agent-mailbox.ts';
-import type { Store } from '../../system/store/store.ts';
+import { type Store, StoreError } from '../../system/store/store.ts';
 import type { CliContext } from '../context.ts';
 import { leaveOrder } from './order-fence.ts';
 
-test('the last order is signed again if the agent has replaced its term meanwhile', async () => {
+/** @param meanwhile what happens while the order is written */
+async function leave(meanwhile: 'new term' | 'outage') {
+  let isDown = false;
   const [{ signal }, key, files] = [new AbortController(), await aKey(), new Map<string, Uint8Array>()];
   const store: Store = {
     ...directoryStore('/nonexistent'),
     keyring: async () => keyringOf([key]),
-    get: async (name) => files.get(name),
+    get: async (name) => {
+      if (isDown) throw new StoreError('StoreUnavailable', 'no response');
+      return files.get(name);
+    },
     put: async (name, body) => {
-      if (name.includes('/orders/')) await publish('a.1');
+      if (name.includes('/orders/') && meanwhile === 'new term') await publish('a.1');
+      isDown = name.includes('/orders/') && meanwhile === 'outage';
       files.set(name, body);
     },
   };
@@ -26,9 +32,25 @@ test('the last order is signed again if the agent has replaced its term meanwhil
   const { from: left, to: active } = plannedMove;
   const placement = { epoch: 4, state: 'Whole', startedAt: '2026-01-01T00:00:00Z', active, left } as const;
   const source = { store, scenario: { namespace: 'dr', name: 'shop' }, sourceCluster: 'uid' };
-  const cli: Partial<CliContext> = { signal, clock: manualClock() };
+  const warnings: string[] = [];
+  const cli: Partial<CliContext> = {
+    signal,
+    clock: manualClock(),
+    stderr: (text) => void warnings.push(text),
+  };
+  const isLeft = await leaveOrder(source, placement, scenarioSpec, cli as CliContext);
+  isDown = false;
+  return { isLeft, warnings, token: (await mailbox.readOrder('dr.shop', signal))?.token };
+}
 
-  expect(await leaveOrder(source, placement, scenarioSpec, cli as CliContext)).toBe(true);
+test('the last order is signed again if the agent has replaced its term meanwhile', async () => {
+  expect(await leave('new term')).toEqual({ isLeft: true, warnings: [], token: 'a.1' });
+});
 
-  expect((await mailbox.readOrder('dr.shop', signal))?.token).toBe('a.1');
+test('an order that is in the bucket is not reported as missing if its term cannot be checked', async () => {
+  expect(await leave('outage')).toEqual({
+    isLeft: true,
+    warnings: [expect.stringContaining('may ignore')],
+    token: 'a.0',
+  });
 });

@@ -58,16 +58,19 @@ export async function leaveOrder(
 ): Promise<boolean> {
   const left = placement?.state === 'Whole' && placement.left?.tooMany !== true ? placement.left : undefined;
   if (sourceCluster === undefined || placement === undefined || left === undefined) return false;
+  const order = orderOf(scenario, { ...placement, left }, spec);
+  let token: string | undefined;
   const answer = await answerWithin(cli.clock, STORE_TIMEOUT, cli.signal, async (signal) => {
     // The agent reads its orders after it has published a new term, so it finds this order, or this finds that term.
-    for (let token: string | undefined; ;) {
+    for (;;) {
       const agent = await findAgent(store, sourceCluster, signal);
-      if (agent === undefined || agent.report.term === token) return token !== undefined;
+      if (agent === undefined || agent.report.term === token) return;
+      await agent.mailbox.order({ ...order, token: agent.report.term }, signal);
       token = agent.report.term;
-      await agent.mailbox.order({ ...orderOf(scenario, { ...placement, left }, spec), token }, signal);
     }
   });
+  const risk = token === undefined ? 'has no order' : 'may ignore its order';
   if (answer.kind === 'failed')
-    cli.stderr(`warning: ${left.region} has no order to fence itself: ${answer.problem}\n`);
-  return answer.kind === 'answered' && answer.value;
+    cli.stderr(`warning: ${left.region} ${risk} to fence itself: ${answer.problem}\n`);
+  return token !== undefined;
 }
