@@ -7,7 +7,7 @@ import { withTestKey } from '../../../test/support/store/keyring.ts';
 import { agentConfig } from '../../api/fence-agent.ts';
 import { parseJson, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
-import { seconds } from '../../domain/base/time.ts';
+import { instant, seconds } from '../../domain/base/time.ts';
 import { isUnanswered, type Ping } from '../../domain/executions/fencing/orders.ts';
 import { AGENT_SECRET } from '../../domain/objects/own-names.ts';
 import { findAgent, mailboxOf } from '../../recovery/fencing/agent-mailbox.ts';
@@ -37,8 +37,8 @@ function aScenario(
   };
 }
 
-/** Its Azure container issues no temporary credentials. */
-function supervised(scenarios: readonly KubeObject[]) {
+/** By default, its Azure container issues no temporary credentials. */
+function supervised(scenarios: readonly KubeObject[], abilities: Partial<Store> = {}) {
   const [clock, files, conditions] = [
     manualClock(),
     new Map<string, Uint8Array>(),
@@ -48,6 +48,7 @@ function supervised(scenarios: readonly KubeObject[]) {
   inRegion.put(EMPTY);
   const store: Store = withTestKey({
     ...directoryStore('/nonexistent'),
+    ...abilities,
     list: async (prefix) => [...files.keys()].filter((name) => name.startsWith(prefix)),
     get: async (name) => files.get(name),
     put: async (name, body) => void (body instanceof Uint8Array && files.set(name, body)),
@@ -191,3 +192,23 @@ test.each([undefined, 'own'])(
     expect(await check()).toBe('BucketKeyInRegion');
   },
 );
+
+test("a second key in one scenario does not hide that another's movers have the bucket's key", async () => {
+  const { check, answer } = supervised([aScenario('second'), aScenario(undefined)]);
+  await check();
+
+  await answer();
+
+  expect(await check()).toBe('BucketKeyInRegion');
+});
+
+test('movers without a second key expose nothing if the store issues sessions', async () => {
+  const credentials = { accessKeyId: 'a', secretAccessKey: 's', sessionToken: 't' };
+  const issue = async () => ({ credentials, expiresAt: instant(0) });
+  const { check, answer } = supervised([aScenario('second'), aScenario(undefined)], { issue });
+  await check();
+
+  await answer();
+
+  expect(await check()).toBe('AgentWatching');
+});

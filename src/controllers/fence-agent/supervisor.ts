@@ -68,7 +68,7 @@ const MISSING = lacking('AgentMissing', 'the region has no fence agent');
 const SILENT = lacking('AgentSilent', 'the fence agent does not answer through the bucket');
 const NO_KEY = lacking('AgentUnchecked', 'the fence agent needs a key: set volumes.mover.credentialsSecret');
 const WATCHING = update(SELF_FENCING, 'True', 'AgentWatching', 'the fence agent answers through the bucket');
-const EXPOSED = `${WATCHING.message}, but it and the movers have the bucket's key, which can delete all recovery points`;
+const EXPOSED = `${WATCHING.message}, but the region has the bucket's key, which can delete all recovery points`;
 
 /** The region that a running failover leaves, or else an empty string. */
 export function failoverSource(execution: KubeObject): string {
@@ -184,7 +184,8 @@ async function configFor(
   const { s3 } = place;
   const { credentialsSecret } = s3 ?? place.azure ?? place.gcs ?? {};
   const moverKeys = moverKeysIn(region, deps);
-  const secondKey = moverKeys.find((name) => name !== undefined);
+  const isOwn = (name = credentialsSecret): boolean => name === credentialsSecret;
+  const secondKey = moverKeys.find((name) => !isOwn(name));
   const read = async (name: string | undefined, ...keys: string[]): Promise<Fields | undefined> => {
     const data = name && (await secrets(name, signal));
     return name ? Object.fromEntries(keys.map((key) => [key, textAt(data, key)])) : undefined;
@@ -193,8 +194,12 @@ async function configFor(
   const { credentials: issued, expiresAt } = s3
     ? await regionCredentials({ store, s3, secrets, secondKey }, request, signal)
     : {};
-  const isLimited = expiresAt !== undefined || (secondKey ?? credentialsSecret) !== credentialsSecret;
-  const hasBucketKey = credentialsSecret !== undefined && !isLimited;
+  // Only some movers may have a second key. The others get the operator's, unless the store issues sessions.
+  const issue = async (bounded: AbortSignal) => store.issue?.(request, bounded);
+  const isMixed = secondKey !== undefined && moverKeys.some(isOwn);
+  const trial = isMixed ? await answerWithin(deps.clock, INTERVAL, signal, issue) : undefined;
+  const isShared = trial?.kind === 'answered' ? typeof trial.value !== 'object' : secondKey === undefined;
+  const hasBucketKey = credentialsSecret !== undefined && expiresAt === undefined && isShared;
   if (hasBucketKey && moverKeys.length === 0) return {};
   const credentials = s3
     ? issued && asSecretData(issued)

@@ -32,7 +32,7 @@ export const regionHealthReasons = {
   // SelfFencing
   AgentWatching:
     'The fence agent answers through the bucket, so the region can be fenced without its API server.',
-  BucketKeyInRegion: "The fence agent answers, but it and the movers have the bucket's key.",
+  BucketKeyInRegion: "The fence agent answers, but the region has the bucket's key.",
   AgentSilent: 'The fence agent does not answer. Its log says why.',
   AgentMissing: 'The region has no fence agent: its chart is older, or lacks bothWays.',
   AgentUnchecked: 'The operator cannot use the bucket, or cannot give the fence agent its credentials.',
