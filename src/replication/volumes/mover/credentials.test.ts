@@ -71,3 +71,12 @@ test.each<[string, Issue]>([
 ])('a token service that %s neither ends the task nor gives it the key', async (_, issue) => {
   expect(await filesAfter(minutes(5), issue, ['dr.shop/db', 'Add'])).toEqual({});
 });
+
+test('a token service that hangs does not hold up the poll, and so a failover', async () => {
+  const clock = manualClock();
+  const polled = following(() => new Promise(() => undefined), ['dr.shop/db', 'Read'], clock)(minutes(5));
+
+  for (let second = 0; second < 5; second++) await clock.advance(seconds(1));
+
+  expect(await Promise.race([polled, 'still waiting'])).toEqual({});
+});

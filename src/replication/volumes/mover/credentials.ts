@@ -7,7 +7,6 @@ import type { Connection } from '../../../domain/data/mover/task.ts';
 import { MOVER_NAMESPACE } from '../../../domain/objects/own-names.ts';
 import { sharedClient } from '../../../system/kube/confined-cluster.ts';
 import { SECRETS } from '../../../system/kube/resource-types.ts';
-import { outcomeOf } from '../../../system/request-outcome.ts';
 import { waitAtMost } from '../../../system/runtime/deadline.ts';
 import { regionCredentials } from '../../../system/store/region-credentials.ts';
 import { type Following, followPod } from '../task-pods.ts';
@@ -26,16 +25,18 @@ export async function connectionFor(
   return { ...connection(repository), credentials: issued.credentials };
 }
 
-/** For a pre-filled volume that is probably current: a failover to it must not wait for a store that is down. */
+/** A failover must not wait for a store that is down. The work is not aborted, because a late answer is still of use. */
+function briefly({ mover }: Holder, repository: string, work: Work, signal: AbortSignal): Promise<void> {
+  const warn = (error: unknown) =>
+    mover.log.warn({ repository, cause: String(error) }, 'a mover gets no credentials');
+  return waitAtMost(mover.clock, seconds(3), work(new AbortController().signal).catch(warn), signal);
+}
+
+/** For a pre-filled volume that is probably current. */
 export async function connectionIfPrompt(access: MoverAccess, repository: string, signal: AbortSignal) {
-  const { clock, log } = access.mover;
   let found = access.connection(repository);
-  // It is not aborted, because a late answer serves the next task.
-  const attempt = connectionFor(access, repository, 'Read', new AbortController().signal).then(
-    (obtained) => (found = obtained),
-    (error: unknown) => log.warn({ repository, cause: String(error) }, 'a mover gets no credentials'),
-  );
-  await waitAtMost(clock, seconds(3), attempt, signal);
+  const obtain: Work = async (own) => (found = await connectionFor(access, repository, 'Read', own));
+  await briefly(access, repository, obtain, signal);
   return found;
 }
 
@@ -43,6 +44,7 @@ export async function connectionIfPrompt(access: MoverAccess, repository: string
 const RENEWAL_INTERVAL = minutes(5);
 
 type Holder = Pick<MoverAccess, 'mover' | 'region' | 'secondKey'>;
+type Work = (signal: AbortSignal) => Promise<unknown>;
 type Session = readonly [repository: string, use: RepositoryUse, id?: number | 'keeper' | undefined];
 
 interface Task extends Pick<Following, 'startTimeout' | 'hasTask'> {
@@ -51,35 +53,30 @@ interface Task extends Pick<Following, 'startTimeout' | 'hasTask'> {
   readonly age?: Millis | undefined;
 }
 
-/** `followPod` for a task that uses the bucket: it also renews the task's sessions. @throws KubeError */
+/**
+ * `followPod` for a task that uses the bucket: it also renews the task's sessions, at once if it has taken the task over.
+ * The kubelet passes the Secret's change on. @throws KubeError
+ */
 export async function followMover(pod: KubeObject, access: Holder, task: Task, signal: AbortSignal) {
-  const run = await followPod(pod, { ...task, region: access.region, clock: access.mover.clock }, signal);
-  const isActive = run.kind === 'PodStarting' || run.kind === 'PodRunning';
-  if (isActive && (task.age ?? run.age) >= RENEWAL_INTERVAL)
-    for (const session of task.sessions) await renewSession(access, pod, session, signal);
-  return run;
-}
-
-/** The kubelet passes the Secret's change on. A process that takes a task over renews at once. */
-async function renewSession(
-  { mover, region, secondKey }: Holder,
-  pod: KubeObject,
-  [repository, use, id]: Session,
-  signal: AbortSignal,
-): Promise<void> {
+  const { mover, region, secondKey } = access;
+  const run = await followPod(pod, { ...task, region, clock: mover.clock }, signal);
   const [s3, { renewals }, now] = [mover.bucket?.s3, mover, mover.clock.tick()];
+  const isActive = run.kind === 'PodStarting' || run.kind === 'PodRunning';
+  if (!s3 || !isActive || (task.age ?? run.age) < RENEWAL_INTERVAL) return run;
   const key = { namespace: MOVER_NAMESPACE, name: taskSecretOf(pod) };
-  const file = `${region.name} ${key.name} ${id}`;
   for (const [one, at] of renewals) if (between(at, now) >= RENEWAL_INTERVAL) renewals.delete(one);
-  if (!s3 || use === 'None' || renewals.has(file)) return;
-  renewals.set(file, now);
-  const issuing = regionCredentials({ ...mover, s3, secondKey }, accessOf(repository, use), signal);
-  const renewal = issuing.then(async ({ credentials }) => {
-    if (credentials?.sessionToken === undefined) return;
-    const { name, text } = sessionFile(credentials, id);
-    await sharedClient(region).mergePatch(SECRETS, key, { data: { [name]: btoa(text) } }, signal);
-  });
-  const outcome = await outcomeOf(renewal, signal);
-  if (outcome.kind !== 'done')
-    mover.log.warn({ repository, cause: outcome.error.message }, 'cannot renew a session');
+  for (const [repository, use, id] of task.sessions) {
+    const file = `${region.name} ${key.name} ${id}`;
+    if (use === 'None' || renewals.has(file)) continue;
+    renewals.set(file, now);
+    const request = accessOf(repository, use);
+    const renew: Work = async (own) => {
+      const { credentials } = await regionCredentials({ ...mover, s3, secondKey }, request, own);
+      if (credentials?.sessionToken === undefined) return;
+      const { name, text } = sessionFile(credentials, id);
+      await sharedClient(region).mergePatch(SECRETS, key, { data: { [name]: btoa(text) } }, own);
+    };
+    await briefly(access, repository, renew, signal);
+  }
+  return run;
 }
