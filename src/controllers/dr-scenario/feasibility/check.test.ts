@@ -359,6 +359,28 @@ describe('the feasibility status', () => {
       expect((await checked('far', near)).feasibility?.findings).toEqual([]);
     });
 
+    it('has a dry run although the bucket does not report its region', async () => {
+      expect((await checked('down')).feasibility?.accepted).toBeDefined();
+    });
+
+    it('keeps the region that it knows if a later request is denied', async () => {
+      const answers = ['eu-west-1'];
+      const store = { ...directoryStore('/unused'), region: async () => answers.shift() };
+      const { clock, pass: check } = setting([aPoint('p1')], [complete], () => store);
+      const spec = {
+        ...shopSpec,
+        replication: { ...shopSpec.replication, store: { gcs: { bucket: 'near' } } },
+      };
+      const status = { recoveryPoint: pointStatus('p1'), acceptedSpec: spec };
+      const inputs = aScenarioInputs({ spec, status });
+      const first = await check(inputs, undefined);
+      await clock.advance(minutes(11));
+
+      const view = viewOf(inputs, await check(inputs, first));
+
+      expect(feasibilityStatus(status, view).feasibility?.findings).toMatchObject(IN_SOURCE);
+    });
+
     it('keeps the finding after a restart while the bucket does not answer', async () => {
       expect((await checked('down', await checked('near'))).feasibility?.findings).toMatchObject(IN_SOURCE);
     });

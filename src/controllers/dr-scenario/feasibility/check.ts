@@ -132,7 +132,9 @@ export async function checkFeasibility(
     const opened = await openPoint(request, cache, deps, signal);
     if (opened !== cache?.inProgress?.opened) {
       footprint = footprintOf(opened, request);
-      store = { region: await deps.storeAt(request.store, request.scenario).region?.(signal) };
+      const bucket = deps.storeAt(request.store, request.scenario);
+      const located = await answerWithin(deps.clock, PASS_DEADLINE, signal, async (s) => bucket.region?.(s));
+      if (located.kind === 'answered') store = { region: located.value ?? store?.region };
       if (request.sourceOutage === undefined) {
         platform = await comparePlatforms(checkPlatform, opened, request, deps, signal);
         lacking = undefined;
