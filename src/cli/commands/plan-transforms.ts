@@ -103,8 +103,8 @@ export function restoreNotes(
 }
 
 /** Maximum lines per list in text output. JSON output is complete. */
-const MAX_LINES = 50;
-const WIDTH = 100;
+export const MAX_LINES = 50;
+export const WIDTH = 100;
 /** Every object in a renamed namespace has this change: it is counted, not listed. */
 const NAMESPACE_FIELD = 'metadata.namespace';
 

@@ -13,7 +13,7 @@ import { keyShortener, leftOutText, type Style, truncateMiddle } from '../../dom
 import { ruleText, wrapText } from '../../domain/graph/render/tree.ts';
 import { NAMESPACE_RULE } from '../../domain/graph/types.ts';
 import type { Finding } from '../../domain/records/scenario/feasibility-finding.ts';
-import { type TransformReport, transformLines } from '../commands/plan-transforms.ts';
+import { MAX_LINES, type TransformReport, transformLines, WIDTH } from '../commands/plan-transforms.ts';
 import { costText } from './cost-text.ts';
 import { json, paragraphs, table } from './table.ts';
 
@@ -36,10 +36,6 @@ export interface Plan {
   readonly lastCaptureMillis: number | undefined;
   readonly snapshotWaitMillis?: Millis;
 }
-
-/** Maximum lines per list in text output. JSON output is complete. */
-const MAX_LINES = 50;
-const WIDTH = 100;
 
 export function planJson(plan: Plan, notes: readonly string[]): string {
   return json({ ...plan, estimatedCaptureMillis: estimatedCapture(plan), notes });

@@ -31,7 +31,7 @@ import { departurePoint } from '../departure-point.ts';
 import type { Deps } from '../deps.ts';
 import { executionsOf, pointsUsedBy } from '../executions.ts';
 import { resourceOf } from '../resources.ts';
-import { readPointObjects } from './known-points.ts';
+import { type PointObject, readPointObjects } from './known-points.ts';
 import { publishPointStatus } from './publish-points.ts';
 
 export interface RemovalDeps extends Deps<'objective' | 'clusters' | 'engine' | 'points' | 'events' | 'log'> {
@@ -39,11 +39,7 @@ export interface RemovalDeps extends Deps<'objective' | 'clusters' | 'engine' | 
   readonly removed: Set<string>;
 }
 
-export interface Point {
-  readonly object: KubeObject;
-  readonly status: RecoveryPointStatus;
-  /** The reason in `spec.keep`. */
-  readonly keep: string | undefined;
+export interface Point extends Omit<PointObject, 'isDeleted'> {
   readonly scenarioKey: ScenarioName;
   /** Undefined if the scenario has been deleted. */
   readonly scenario: { readonly object: KubeObject; readonly status: DRScenarioStatus } | undefined;

@@ -7,7 +7,7 @@ import { textAt } from '../../api/fields.ts';
 import { objectKey } from '../../api/object.ts';
 import type { MethodName } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { parseQuantity } from '../../domain/base/quantity.ts';
-import { type Clock, type Millis, rpoOf, type Tick } from '../../domain/base/time.ts';
+import { type Millis, rpoOf, type Tick } from '../../domain/base/time.ts';
 import type { PvcCopy } from '../../domain/data/databases/copy-plan.ts';
 import { keepsLogs } from '../../domain/data/databases/online-backup.ts';
 import { carriedForward, type LastCopies, shortWaits } from '../../domain/data/volumes/carry-forward.ts';
@@ -30,21 +30,14 @@ import {
 } from './choose/choose.ts';
 import { type FactsRequest, type VolumeFacts, volumeFacts } from './choose/facts.ts';
 import { directClaims, planReading, type Reading } from './direct-read.ts';
-import type { PointOwner } from './kinds.ts';
 import type { CopyContext, PreparedCopy, Problems } from './methods/method.ts';
 import { byMethod } from './methods/methods.ts';
-import type { MoverDeps } from './mover/access.ts';
-import type { DriverKnowledge } from './snapshot/driver-knowledge.ts';
 import { type GroupContext, possibleGroups } from './snapshot/groups.ts';
 import { reserveSpace, type SpaceRequest } from './snapshot/reserve-space.ts';
 import type { SnapshotRequest } from './snapshot/snapshots.ts';
 
-export interface VolumeDeps {
-  readonly clock: Clock;
+export interface VolumeDeps extends Pick<CopyContext, 'clock' | 'trials' | 'creator' | 'mover'> {
   readonly log: Log;
-  readonly trials: DriverKnowledge;
-  readonly creator: PointOwner;
-  readonly mover: MoverDeps;
 }
 
 export interface VolumeCaptureRequest

@@ -2,7 +2,6 @@
 
 import { z } from 'zod';
 import { at } from '../../../../api/fields.ts';
-import type { KubeObject } from '../../../../api/object.ts';
 import { fromRfc3339, type Instant, type Millis } from '../../../../domain/base/time.ts';
 import {
   fileSystemOf,
@@ -21,17 +20,13 @@ import { readHealth } from '../../../points/repositories.ts';
 import { orRefusal } from '../../methods/method.ts';
 import type { MoverAccess, MoverDeps } from '../access.ts';
 import { updateHealth } from '../repository/health.ts';
-import type { CloneSource } from '../source-volumes.ts';
+import type { VolumeInUse } from './placement.ts';
 
 const METADATA_SERVICE: KindName = { group: 'cbt.storage.k8s.io', kind: 'SnapshotMetadataService' };
 const metadataService = z.object({ address: z.string(), audience: z.string(), caCert: z.string() });
 
-export interface BlockRequest {
-  readonly volume: KubeObject;
-  /** Pods that use the PVC. */
-  readonly users: readonly KubeObject[];
+export interface BlockRequest extends Pick<VolumeInUse, 'volume' | 'users' | 'clone'> {
   readonly repository: string;
-  readonly clone: CloneSource | undefined;
   readonly parent: { readonly restic: ResticCopy } | undefined;
   readonly isFullRead: boolean;
 }

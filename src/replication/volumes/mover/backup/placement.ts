@@ -15,16 +15,12 @@ import {
 import type { Cluster } from '../../../../system/kube/cluster.ts';
 import { getOne, listOf } from '../../../../system/kube/requests.ts';
 import { NODES, PODS, STORAGE_CLASSES } from '../../../../system/kube/resource-types.ts';
+import type { SurveyedPvc } from '../../choose/facts.ts';
 import { type Watching } from '../pods.ts';
 import { type CloneSource, cloneClassOf } from '../source-volumes.ts';
 
-export interface VolumeInUse {
-  readonly claim: KubeObject;
+export interface VolumeInUse extends Pick<SurveyedPvc, 'claim' | 'users' | 'isQuiesced'> {
   readonly volume: KubeObject;
-  /** Pods that use the PVC. */
-  readonly users: readonly KubeObject[];
-  /** Hooks prepare all of those Pods for the copy. */
-  readonly isQuiesced: boolean;
   /** Undefined: the volume itself is read. */
   readonly clone: CloneSource | undefined;
   /** The node on which this volume was last read, if that matters. */
