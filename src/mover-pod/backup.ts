@@ -16,6 +16,7 @@ import {
 } from '../domain/data/mover/task.ts';
 import { BusyFolders, BYTES_PER_FILE } from './busy-folders.ts';
 import { findMissingPacks } from './check.ts';
+import { asUnreadable } from './error.ts';
 import {
   excludeLocalCopies,
   excludeOption,
@@ -267,7 +268,6 @@ export async function rootOf({ volume, onWarning }: BackupPlace) {
   return { uid, gid, mode: mode & 0o7777, attributes };
 }
 
-/** An error of the disk or the file server says nothing about the bucket. */
 function surveyOrFailure(root: string, operation: BackupOperation, maxPathBytes: number) {
   try {
     const source = asSource(root, operation.exclude);
@@ -276,8 +276,7 @@ function surveyOrFailure(root: string, operation: BackupOperation, maxPathBytes:
     const chosen = first.folders?.choose(maxPathBytes) ?? [];
     return { source, ...(isDeepStrictEqual(chosen, paths) ? first : survey(source, operation, chosen)) };
   } catch (error) {
-    if (!(error instanceof Error && 'syscall' in error)) throw error;
-    return failure('Unreadable', error.message.replace(root, ''));
+    return asUnreadable(error, root);
   }
 }
 

@@ -2,9 +2,9 @@
  * Recognises the files of common databases in a live volume. The operator knows only those that a profile has found,
  * which omits a stopped server, and a SQLite file with another name or in a deep folder.
  */
-import { existsSync, lstatSync, readSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { ifAccessible, withFile } from './files.ts';
+import { headerOf, isPlainFile } from './sqlite/read-lock.ts';
 
 /** In the data directories of PostgreSQL, MySQL and MongoDB. */
 const MARKERS = ['PG_VERSION', 'ibdata1', 'WiredTiger'];
@@ -23,12 +23,8 @@ export function databaseFilesOf(volume: string): (path: string) => boolean {
   return (path) => {
     const file = join(volume, path.replace(/-(wal|shm|journal)$/, ''));
     // SQLite would apply a log that was left behind to the restored file.
-    return isOfServer(dirname(path)) || isSqlite(Buffer.from(file)) || existsSync(`${file}-wal`);
+    return isOfServer(dirname(path)) || isSqlite(file) || existsSync(`${file}-wal`);
   };
 }
 
-function isSqlite(path: Buffer): boolean {
-  const head = Buffer.alloc(SQLITE_HEADER.length);
-  ifAccessible(() => lstatSync(path).isFile() && withFile(path, (file) => readSync(file, head)));
-  return head.equals(SQLITE_HEADER);
-}
+const isSqlite = (file: string): boolean => isPlainFile(file) && headerOf(file).indexOf(SQLITE_HEADER) === 0;

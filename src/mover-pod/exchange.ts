@@ -7,7 +7,7 @@ import * as fs from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { failure } from '../domain/data/mover/task.ts';
 import { MoverError } from './error.ts';
-import { hasCode, ifAccessible, isPermitted, LOST_AND_FOUND, walk, withFile } from './files.ts';
+import { hasCode, ifAccessible, isPermitted, LOST_AND_FOUND, pinPath, walk, withFile } from './files.ts';
 
 /** In the folder of replaced files: their tree, and the list of the paths that did not exist. */
 export const [FILES, ADDED] = ['files', 'added'];
@@ -23,16 +23,7 @@ const statOf = (path: Buffer): fs.Stats | undefined => ifAccessible(() => fs.lst
 
 export const refusal = (detail: string): MoverError => new MoverError(failure('PathUnusable', detail));
 
-/** Returns a name for a folder that the application can no longer redirect. @throws MoverError, file system errors */
-export function pin(volume: string, folder: string): Disposable & { readonly path: string } {
-  const wanted = raw(`${volume}${folder}`.replace(/\/$/, ''));
-  const descriptor = fs.openSync(wanted, fs.constants.O_RDONLY | fs.constants.O_DIRECTORY);
-  const path = `/proc/${process.pid}/fd/${descriptor}`;
-  if (fs.readlinkSync(path, 'buffer').equals(wanted))
-    return { path, [Symbol.dispose]: () => fs.closeSync(descriptor) };
-  fs.closeSync(descriptor);
-  throw refusal(`${raw(folder).toString()} is behind a symbolic link`);
-}
+export const pin = (volume: string, folder: string) => pinPath(raw(`${volume}${folder}`.replace(/\/$/, '')));
 
 function adopt(folder: Buffer, { uid, gid, mode, atimeMs, mtimeMs }: fs.Stats): void {
   isPermitted(() => fs.chownSync(folder, uid, gid));

@@ -6,6 +6,7 @@ import {
   lstatSync,
   openSync,
   readdirSync,
+  readlinkSync,
   readSync,
   rmSync,
   type Stats,
@@ -107,6 +108,15 @@ export function withFile<T>(path: Buffer, read: (file: number) => T): T {
   const file = openSync(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
   using _ = deferred(() => closeSync(file));
   return read(file);
+}
+
+/** Returns a name that the application can no longer redirect, as to the Pod's credentials. @throws file system errors */
+export function pinPath(wanted: Buffer, flags = constants.O_DIRECTORY) {
+  const descriptor = openSync(wanted, constants.O_RDONLY | flags);
+  const path = `/proc/${process.pid}/fd/${descriptor}`;
+  if (readlinkSync(path, 'buffer').equals(wanted)) return { path, ...deferred(() => closeSync(descriptor)) };
+  closeSync(descriptor);
+  throw Object.assign(new Error(`${wanted.toString()} is behind a symbolic link`), { syscall: 'open' });
 }
 
 /** Returns a test that is true for the second and later names of a hard-linked file. */

@@ -13,8 +13,8 @@ import {
   type OverlayOperation,
 } from '../domain/data/mover/task.ts';
 import { type BackupPlace, backUp, OVERLAY_TAG, parentWithout, resultOf, saveSnapshot } from './backup.ts';
-import { MoverError } from './error.ts';
-import { excludeLocalCopies, ifAccessible, joined, walk } from './files.ts';
+import { asUnreadable, MoverError } from './error.ts';
+import { excludeLocalCopies, ifAccessible, joined, pinPath, walk } from './files.ts';
 import { metadataOf } from './fingerprint.ts';
 import { haveSameTree } from './restic.ts';
 import { readAttributes, writeAttributes } from './root-attributes.ts';
@@ -22,9 +22,6 @@ import { patternFor } from './sweep.ts';
 
 const MAX_FILE_BYTES = 2 ** 20;
 const MAX_READS = 100;
-
-/** Returns a name for a path of the volume that the application can no longer redirect. */
-type Pin = (path: string) => string;
 
 /** Copies a volume, and adds its busy folders, or the local copies of the SQLite files that have changed meanwhile. */
 export async function backUpWithCopies(operation: BackupOperation, place: BackupPlace): Promise<MoverResult> {
@@ -81,15 +78,9 @@ async function saveFolders(operation: OverlayOperation, place: BackupPlace): Pro
 
 export async function saveOverlay(operation: OverlayOperation, place: BackupPlace): Promise<MoverResult> {
   const { restic, volume, scratch } = place;
-  const descriptors: number[] = [];
-  // A link could otherwise lead restic to the Pod's credentials.
-  const pin: Pin = (path) => {
-    descriptors.push(fs.openSync(join(volume, path), fs.constants.O_RDONLY | fs.constants.O_NONBLOCK));
-    const pinned = `/proc/${process.pid}/fd/${descriptors.at(-1)}`;
-    if (fs.readlinkSync(pinned) !== join(volume, path))
-      throw new MoverError(failure('Unreadable', `${path} is behind a symbolic link`));
-    return pinned;
-  };
+  using pins = new DisposableStack();
+  const pin = (path: string) =>
+    pins.use(pinPath(Buffer.from(join(volume, path)), fs.constants.O_NONBLOCK)).path;
   try {
     const view = fs.mkdtempSync(join(scratch, 'overlay'));
     const folders = await buildView(view, operation, pin, place);
@@ -111,11 +102,7 @@ export async function saveOverlay(operation: OverlayOperation, place: BackupPlac
     const temporary = parent === undefined || parent === operation.parent?.snapshot ? [] : [parent];
     return await resultOf(run, place, parent === undefined, temporary);
   } catch (error) {
-    if (error instanceof MoverError) return error.failure;
-    if (!(error instanceof Error && 'syscall' in error)) throw error;
-    return failure('Unreadable', error.message.replace(volume, ''));
-  } finally {
-    for (const descriptor of descriptors) fs.closeSync(descriptor);
+    return asUnreadable(error, volume);
   }
 }
 
@@ -129,7 +116,7 @@ const foldersAbove = (path: string): readonly string[] =>
 async function buildView(
   view: string,
   { paths, files }: OverlayOperation,
-  pin: Pin,
+  pin: (path: string) => string,
   { onWarning, copies }: BackupPlace,
 ): Promise<readonly string[]> {
   const adopt = (path: string, original: string, modeMask = 0o7777): void => {

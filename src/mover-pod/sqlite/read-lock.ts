@@ -2,12 +2,11 @@
  * Starts a read transaction on an application's SQLite file. That works on a read-only mount, and the kernel ends it
  * with this process. Closing any other descriptor of the file or its `-shm` file would silently release the lock.
  */
-import { closeSync, constants, lstatSync, openSync, readSync, realpathSync } from 'node:fs';
+import { lstatSync, readSync, realpathSync } from 'node:fs';
 import { DatabaseSync } from 'node:sqlite';
 import { pathToFileURL } from 'node:url';
 import { between, type Millis, millis } from '../../domain/base/time.ts';
-import { deferred } from '../../system/runtime/disposal.ts';
-import { hasCode, ifAccessible } from '../files.ts';
+import { hasCode, ifAccessible, withFile } from '../files.ts';
 import type { MoverContext } from '../restic.ts';
 
 export type Timing = Pick<MoverContext, 'clock' | 'signal'>;
@@ -24,10 +23,10 @@ export const isPlainFile = (file: string): boolean =>
 /** The first 32 bytes, or fewer if the file is short or missing. */
 export function headerOf(file: string): Buffer {
   const header = Buffer.alloc(32);
-  const descriptor = ifAccessible(() => openSync(file, constants.O_RDONLY | constants.O_NONBLOCK));
-  if (descriptor === undefined) return Buffer.alloc(0);
-  using _ = deferred(() => closeSync(descriptor));
-  return header.subarray(0, readSync(descriptor, header));
+  const length = ifAccessible(() =>
+    withFile(Buffer.from(file), (descriptor) => readSync(descriptor, header)),
+  );
+  return header.subarray(0, length ?? 0);
 }
 
 /** Call it only while the file is not locked. */

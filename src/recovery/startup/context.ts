@@ -12,10 +12,10 @@ import {
   seconds,
   type Tick,
 } from '../../domain/base/time.ts';
-import { commandFor, type Script, type ScriptInput } from '../../domain/data/databases/profiles.ts';
+import type { Script, ScriptInput } from '../../domain/data/databases/profiles.ts';
 import type { KnownDatabases, Member } from '../../domain/data/startup/members.ts';
 import { hasTerminated } from '../../domain/objects/status.ts';
-import { runScript, type ScriptResult } from '../../replication/databases/run-script.ts';
+import { runOfProfile, type ScriptResult } from '../../replication/databases/run-script.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { listOf, removeOne, unlessForbidden } from '../../system/kube/requests.ts';
 import { PODS } from '../../system/kube/resource-types.ts';
@@ -54,7 +54,7 @@ export const isUntouched = ({ metadata }: KubeObject, { notBefore }: StartContex
 const SCRIPT_TIMEOUT = seconds(30);
 
 /** @param target the name of the Pod to run it in. @returns undefined if the profile has no such script */
-export async function runFor(
+export function runFor(
   { name, pod, container, profile, mounts, copy }: Member,
   {
     script,
@@ -64,16 +64,10 @@ export async function runFor(
   { cluster }: StartContext,
   signal: AbortSignal,
 ): Promise<ScriptResult | undefined> {
-  const command = commandFor(script, {
-    ...input,
-    profile,
-    mounts,
-    paths: copy?.paths ?? mounts,
-    hasNoShell: copy?.hasNoShell,
-    pod: name,
-  });
   const where = { namespace: pod.metadata.namespace ?? '', name: target, container };
-  return command && runScript(where, { command, timeout: SCRIPT_TIMEOUT }, cluster, signal);
+  const files = { mounts, paths: copy?.paths ?? mounts, hasNoShell: copy?.hasNoShell };
+  const run = { ...input, ...files, profile, pod: name, target: where, timeout: SCRIPT_TIMEOUT };
+  return runOfProfile(script, run, cluster, signal);
 }
 
 /** Identifies the current process of a container. Undefined unless it is running. */

@@ -6,13 +6,7 @@ import { isWithin } from '../../domain/base/paths.ts';
 import { type Millis, seconds } from '../../domain/base/time.ts';
 import { holdLimit, type LockableMember } from '../../domain/data/databases/copy-plan.ts';
 import { parseHealth } from '../../domain/data/databases/health.ts';
-import {
-  builtIn,
-  commandFor,
-  profilesOf,
-  scriptTimeout,
-  warningsIn,
-} from '../../domain/data/databases/profiles.ts';
+import { builtIn, profilesOf, warningsIn } from '../../domain/data/databases/profiles.ts';
 import {
   type Candidate,
   candidatesIn,
@@ -28,7 +22,7 @@ import type { PointVolume } from '../../domain/objects/point-format/point.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';
 import type { ExecTarget } from '../hooks/exec-problems.ts';
-import { couldNotCheck, runScript } from './run-script.ts';
+import { couldNotCheck, runOfProfile, runScript } from './run-script.ts';
 
 /** With a `problem`, the profile cannot prepare the database for a copy. */
 interface Recognised
@@ -127,10 +121,10 @@ export async function withHealth(
   cluster: Cluster,
   signal: AbortSignal,
 ): Promise<Database> {
-  const { profile, target, isOutOfReach, problem, warnings = [] } = database;
-  const command = commandFor('health', { ...database, mode: 'Snapshot' });
-  if (command === undefined || isOutOfReach) return database;
-  const result = await runScript(target, { command, timeout: scriptTimeout(profile) }, cluster, signal);
+  if (database.isOutOfReach) return database;
+  const { problem, warnings = [] } = database;
+  const result = await runOfProfile('health', { ...database, mode: 'Snapshot' }, cluster, signal);
+  if (result === undefined) return database;
   if (result.kind !== 'printed' && (result.notRun !== undefined || couldNotCheck(result)))
     return { ...database, warnings: [`its health could not be checked: ${result.problem}`, ...warnings] };
   const {
@@ -207,14 +201,9 @@ async function locateData(
   signal: AbortSignal,
 ): Promise<Recognised | undefined> {
   const { mounts } = candidate;
-  const command = commandFor('paths', { profile, mounts, paths: mounts, mode: 'Snapshot' });
-  if (command === undefined) return { profile };
-  const result = await runScript(
-    targetOf(candidate),
-    { command, timeout: scriptTimeout(profile) },
-    cluster,
-    signal,
-  );
+  const run = { profile, mounts, paths: mounts, mode: 'Snapshot', target: targetOf(candidate) } as const;
+  const result = await runOfProfile('paths', run, cluster, signal);
+  if (result === undefined) return { profile };
   if (result.kind !== 'printed') return { profile, problem: `script paths: ${result.problem}` };
   const paths = result.lines.filter((line) => line.startsWith('/'));
   if (paths.length > MAX_PATHS)

@@ -21,7 +21,7 @@ import type { Cluster } from '../../system/kube/cluster.ts';
 import { describeError } from '../../system/runtime/log.ts';
 import { type Hold, type Released, startHold } from '../hooks/hold.ts';
 import { type Database, withHealth } from './find-databases.ts';
-import { runScript, type ScriptResult } from './run-script.ts';
+import { runOfProfile, type ScriptResult } from './run-script.ts';
 
 export interface CaptureDeps {
   readonly cluster: Cluster;
@@ -240,12 +240,9 @@ export class MemberCapture {
   }
 
   async #run(script: Script, signal: AbortSignal): Promise<ScriptResult | undefined> {
-    const { profile, target } = this.database;
-    const command = commandFor(script, { ...this.database, mode: this.mode });
-    if (command === undefined) return undefined;
-    const request = { command, timeout: scriptTimeout(profile) };
-    const result = await runScript(target, request, this.#deps.cluster, signal);
-    for (const warning of warningsIn(result.lines)) this.#warnings.add(warning);
+    const run = { ...this.database, mode: this.mode };
+    const result = await runOfProfile(script, run, this.#deps.cluster, signal);
+    for (const warning of warningsIn(result?.lines ?? [])) this.#warnings.add(warning);
     return result;
   }
 }

@@ -271,7 +271,7 @@ test.each([
     { consistency: 'Application', restic: { overlay: SQLITE_OVERLAY } },
   ],
   [{ sqlite: { problem: 'busy' } }, { consistency: 'None', databases: [{ problem: 'busy' }] }],
-  [{}, { consistency: 'None', databases: [{ problem: expect.stringContaining('Upgrade') }] }],
+  [{}, { consistency: 'None' }],
 ])('SQLite is consistent only if the mover confirms it: %j', async (result, expected) => {
   const { capture, tasks } = await aRegion({ detected: 'file *.db', result });
 

@@ -44,7 +44,7 @@ export interface OnlinePart {
   /** A folder that is stored in place of the whole PVC. */
   readonly from?: string;
   readonly sqlite?: SqliteFiles;
-  readonly onSqlite?: (outcome: SqliteOutcome | undefined) => void;
+  readonly onSqlite?: (outcome: SqliteOutcome) => void;
 }
 
 /** `bytes` of log follow the backup that `base` is from. */
@@ -85,8 +85,6 @@ export function releaseLogs(kept: KeptBackups | undefined, isUnused = (_key: str
 
 export type OnlineDeps = CaptureDeps & { readonly kept?: KeptBackups | undefined; readonly rpo?: Millis };
 
-const OLD_MOVER = 'the mover image cannot lock SQLite files. Upgrade the chart in the source region';
-
 export class OnlineBackups {
   readonly #members: readonly MemberCapture[];
   readonly #backups: readonly Backup[];
@@ -122,7 +120,7 @@ export class OnlineBackups {
   ): Promise<Copies> {
     const isFree = (claim: string): boolean => !hooked.includes(claim) && this.#membersOn(claim).length === 1;
     const early = this.#backupsWithin(claims.filter(isFree));
-    await allEnded(early.map((backup) => this.#resume(backup, copy, signal)));
+    await inParallel(early, early.length, (backup) => this.#resume(backup, copy, signal));
     const rest = new Map(claims.filter((claim) => !this.hasBase(claim)).map((claim) => [claim, {}]));
     const resumed = [...this.#bases].filter(([claim]) => claims.includes(claim));
     const fresh = early.filter(({ state }) => state === 'new');
@@ -159,7 +157,7 @@ export class OnlineBackups {
     const ordinary = claims.filter((claim) => !backups.some((backup) => isOn(backup, claim)));
     try {
       const passes = [this.#copyWhole(ordinary, copy), this.#complete(backups, copy, signal)];
-      return new Map((await allEnded(passes)).flatMap((copies) => [...copies]));
+      return new Map((await inParallel(passes, passes.length, async (pass) => [...(await pass)])).flat());
     } finally {
       const ended = this.#backups.filter((backup) => claims.some((claim) => isOn(backup, claim)));
       await Promise.all(ended.map((backup) => this.#endOrKeep(backup)));
@@ -314,7 +312,7 @@ export class OnlineBackups {
     const acceptsOverlay = !claimsOf(this.#backups).includes(claim) && paths.join().length < 1000;
     return {
       sqlite: { paths, maxLockMillis, acceptsOverlay },
-      onSqlite: (outcome = { problem: OLD_MOVER }) => {
+      onSqlite: (outcome) => {
         this.#sqlite.set(claim, outcome);
         for (const member of members) {
           const outcomes = member.database.claims.map((one) => this.#sqlite.get(one));
@@ -359,10 +357,6 @@ function basePart(claim: string, backups: readonly Paths[], from?: Continuation)
     ...(paths.length > 0 && { logged: { paths, ...from } }),
   };
 }
-
-/** Every copy has cleaned up before an error of one is thrown. */
-const allEnded = <T>(copies: readonly Promise<T>[]): Promise<T[]> =>
-  Promise.allSettled(copies).then(() => Promise.all(copies));
 
 /** The PVC's other files are as old as the first part, and the next copy must read again what has changed since then. */
 const datedAs = (base: PointVolume | string | undefined, copy: PointVolume | string): PointVolume | string =>

@@ -1,5 +1,11 @@
 /** Runs a command of a database profile and collects the lines that it prints. */
 import type { Millis } from '../../domain/base/time.ts';
+import {
+  commandFor,
+  type Script,
+  type ScriptInput,
+  scriptTimeout,
+} from '../../domain/data/databases/profiles.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { describeExecError, type ExecTarget, problemOf } from '../hooks/exec-problems.ts';
@@ -53,4 +59,12 @@ export async function runScript(
     const notRun = error.code === 'Forbidden' ? 'refused' : 'unreachable';
     return { kind: 'failed', problem: describeExecError(error), lines, notRun };
   }
+}
+
+type ScriptRun = ScriptInput & { readonly target: ExecTarget; readonly timeout?: Millis };
+
+/** @returns undefined if the profile has no such script. @throws the signal's reason */
+export async function runOfProfile(script: Script, run: ScriptRun, cluster: Cluster, signal: AbortSignal) {
+  const [command, { target, timeout = scriptTimeout(run.profile) }] = [commandFor(script, run), run];
+  return command && runScript(target, { command, timeout }, cluster, signal);
 }

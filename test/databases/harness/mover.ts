@@ -66,7 +66,7 @@ export class LocalMover {
     );
     if (result.kind === 'Differs') return undefined;
     if (result.kind !== 'BackedUp') throw new Error(JSON.stringify(result));
-    part.onSqlite?.(result.sqlite);
+    if (result.sqlite !== undefined) part.onSqlite?.(result.sqlite);
     if (part.overlay !== undefined) return withOverlay(part.overlay, result, 0);
     const [store, format] = [directoryStore(this.#home), { openRepository, cheapKeyFor }];
     const access = {

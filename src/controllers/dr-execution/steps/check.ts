@@ -22,7 +22,7 @@ import { stepTimeoutOf } from '../../../domain/records/journal/pacing.ts';
 import type { Observation } from '../../../domain/records/journal/reducer.ts';
 import { subjectOf } from '../../../domain/records/journal/step-kinds.ts';
 import { type CheckResult, isRetryableCheckError, runCheck } from '../../../recovery/dr-test/check.ts';
-import { runScript } from '../../../replication/databases/run-script.ts';
+import { runOfProfile, runScript } from '../../../replication/databases/run-script.ts';
 import { mayNeedArguments, withoutReferences } from '../../../replication/databases/server-arguments.ts';
 import type { ExecTarget } from '../../../replication/hooks/exec-problems.ts';
 import { PODS } from '../../../system/kube/resource-types.ts';
@@ -102,11 +102,9 @@ async function compare(
   context: RestoreContext,
   signal: AbortSignal,
 ): Promise<Observation> {
-  const command = commandFor('fingerprint', restored);
-  if (command === undefined)
-    return { kind: 'failed', message: 'its profile no longer has a fingerprint script' };
-  const script = { command, timeout: ATTEMPT_TIMEOUT };
-  const result = await runScript(restored.target, script, context.target, signal);
+  const run = { ...restored, timeout: ATTEMPT_TIMEOUT };
+  const result = await runOfProfile('fingerprint', run, context.target, signal);
+  if (!result) return { kind: 'failed', message: 'its profile no longer has a fingerprint script' };
   if (result.kind !== 'printed') return retry(`script fingerprint: ${result.problem}`, context);
   const missing = missingData(restored.expected, parseFingerprint(result.lines, restored));
   if (missing.length === 0) return { kind: 'applied', message: describeMatch(restored) };

@@ -14,7 +14,7 @@ import {
 } from '../../../domain/data/databases/cluster-health.ts';
 import { parseHealth } from '../../../domain/data/databases/health.ts';
 import { doubtsAboutWrites, membersBehind, replicaSetsIn } from '../../../domain/data/databases/leader.ts';
-import { commandFor, profilesOf } from '../../../domain/data/databases/profiles.ts';
+import { profilesOf } from '../../../domain/data/databases/profiles.ts';
 import { podOfDatabase } from '../../../domain/data/databases/recognise.ts';
 import { databasesIn } from '../../../domain/data/databases/test-coverage.ts';
 import { owningCustomResource } from '../../../domain/data/operators/operator-managed.ts';
@@ -24,7 +24,7 @@ import type { PointVolume } from '../../../domain/objects/point-format/point.ts'
 import type { Observation } from '../../../domain/records/journal/reducer.ts';
 import { hasSucceeded } from '../../../domain/records/journal/rollback.ts';
 import { EXEC_CONCURRENCY } from '../../../replication/databases/find-databases.ts';
-import { couldNotCheck, runScript, type ScriptResult } from '../../../replication/databases/run-script.ts';
+import { couldNotCheck, runOfProfile, type ScriptResult } from '../../../replication/databases/run-script.ts';
 import { renamedBy } from '../../../replication/points/wanted-point.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { listOf } from '../../../system/kube/requests.ts';
@@ -72,10 +72,9 @@ async function checkInSource(
     const profile = profilesIn(context).find(({ name }) => name === source.profile);
     if (pod === undefined || pod.metadata.deletionTimestamp !== undefined || profile === undefined) return [];
     const place = { namespace, name: pod.metadata.name, container: source.container };
-    const run = async (script: 'health' | 'drain', peers: readonly string[] = []) => {
-      const command = commandFor(script, { ...source, profile, mode: 'Copy', peers });
-      return command && runScript(place, { command, timeout: SCRIPT_TIMEOUT }, cluster, signal);
-    };
+    const input = { ...source, profile, mode: 'Copy', target: place, timeout: SCRIPT_TIMEOUT } as const;
+    const run = (script: 'health' | 'drain', peers: readonly string[] = []) =>
+      runOfProfile(script, { ...input, peers }, cluster, signal);
     const result = await run('health');
     const check = result && checkOf(result, source);
     const line = `${place.name} ${textAt(pod, 'status', 'podIP') ?? ''}`;

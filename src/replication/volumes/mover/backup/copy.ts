@@ -24,6 +24,7 @@ import { snapshotFor } from '../../../../domain/data/volumes/strategy.ts';
 import type { PointVolume, ResticCopy } from '../../../../domain/objects/point-format/point.ts';
 import { keyText } from '../../../../system/kube/controller/reconciler.ts';
 import { getOne } from '../../../../system/kube/requests.ts';
+import { inParallel } from '../../../../system/runtime/parallel.ts';
 import { parseBandwidth } from '../../../../system/store/rate-limit.ts';
 import type { CopyParts, OnlinePart } from '../../../databases/online-backup.ts';
 import { removeVolumeSnapshots } from '../../clean/remove-snapshots.ts';
@@ -254,24 +255,17 @@ async function copyAll(
       const again = await copyAll([assignment], moved, context, signal);
       return again.get(keyOf(assignment)) ?? backup;
     }
-    part?.onSqlite?.(backup.sqlite);
+    if (backup.sqlite !== undefined) part?.onSqlite?.(backup.sqlite);
     const described = describe(assignment, backup, clone?.taken, pass, context);
     return repairs === undefined ? described : { ...described, reason: `${REPAIRED}; ${described.reason}` };
   };
   // Every copy has cleaned up before an error of one is thrown.
-  const ended = await Promise.allSettled(
-    claims.map(async (one) => {
-      const entry = [keyOf(one), await copy(one)] as const;
-      await pass.onCopied?.(one, new Map([entry]));
-      return entry;
-    }),
-  );
-  return new Map(
-    ended.map((end) => {
-      if (end.status === 'rejected') throw end.reason;
-      return end.value;
-    }),
-  );
+  const entries = await inParallel(claims, claims.length, async (one) => {
+    const entry = [keyOf(one), await copy(one)] as const;
+    await pass.onCopied?.(one, new Map([entry]));
+    return entry;
+  });
+  return new Map(entries);
 }
 
 function demandOf({ claim, volume, users, clone, parent }: BackupRequest, isUrgent: boolean): MoverDemand {
