@@ -29,7 +29,8 @@ export async function backUpWithCopies(operation: BackupOperation, place: Backup
   const paths = [...(busy ?? place.copies.keys())];
   if (base.kind !== 'BackedUp' || paths.length === 0) return base;
   // An empty journal replaces the one that restic may have read, which SQLite would roll back into the copy.
-  const files = Object.fromEntries([...place.copies.keys()].map((path) => [`${path}-journal`, '']));
+  const copied = [...place.copies.keys()].filter((path) => !path.endsWith('-wal'));
+  const files = Object.fromEntries(copied.map((path) => [`${path}-journal`, '']));
   const parts = { base: base.snapshot, parent: undefined, paths, files };
   const added = await (busy ? saveFolders : saveOverlay)(
     { ...operation, ...parts, kind: 'BackupOverlay' },
@@ -140,7 +141,8 @@ async function buildView(
   }
   const folders: string[] = [];
   for (const path of paths) {
-    const original = pin(path);
+    // SQLite deletes a WAL with its last connection.
+    const original = pin(copies.has(path) ? path.replace(/-wal$/, '') : path);
     if (copies.has(path)) await create(path, original, copies.get(path));
     else if (!fs.statSync(original).isDirectory()) {
       fs.writeFileSync(join(view, path), readStable(original, path));

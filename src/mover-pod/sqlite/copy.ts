@@ -7,6 +7,8 @@
  * - With a rollback journal, the file was first copied to scratch space. An overlay replaces what restic has read.
  * - Such a file does not fit there, and a read transaction lasted. Commits wait for it, and may time out.
  *
+ * A row must not be newer than the files beside it, so a WAL is copied to scratch space first, for the overlay too.
+ *
  * Source: sqlite.org/wal.html, "Concurrency" and "Read-Only Databases".
  */
 import * as fs from 'node:fs';
@@ -16,6 +18,7 @@ import { truncate } from '../../api/truncate.ts';
 import { between, formatDuration, type Millis, millis, minutes, seconds } from '../../domain/base/time.ts';
 import type { SqliteFiles, SqliteOutcome } from '../../domain/data/mover/task.ts';
 import { waitAtMost } from '../../system/runtime/deadline.ts';
+import { pinPath } from '../files.ts';
 import type { ResticRun } from '../restic.ts';
 import type { TrialPlace } from '../trial-download.ts';
 import {
@@ -98,6 +101,7 @@ export async function copyWithSqlite(
       await lockAll(pausing, place);
       const elapsed = (): number => Math.round(between(since, clock.tick()));
       const verdicts = files.map((file) => ({ file, isConsistent: observe(file) }));
+      const logs = acceptsOverlay ? files.flatMap((file) => copyLog(file, room / files.length, place)) : [];
       let hasEnded = false;
       const copying = copier.copy().finally(() => (hasEnded = true));
       await waitAtMost(clock, millis(Math.max(0, limit - elapsed())), copying, signal).catch(
@@ -112,8 +116,10 @@ export async function copyWithSqlite(
       for (const { name, wasTorn, copy } of files) if (wasTorn && copy) place.copies.set(name, copy);
       const torn = files.find(({ wasTorn, copy }) => wasTorn && !copy);
       const pause = Math.max(...pauses) > 0 && { pausedMillis: Math.max(...pauses) };
-      if (run.summary === undefined || torn === undefined || pausing.length > 0 || attempt === ATTEMPTS)
+      if (run.summary === undefined || torn === undefined || pausing.length > 0 || attempt === ATTEMPTS) {
+        for (const log of logs) if (stampOf(log.path) !== log.stamp) place.copies.set(log.name, log.copy);
         return { run, ...pause, ...(torn && { problem: describeTorn(torn) }) };
+      }
       await copier.reread(
         paths.flatMap((name) => ['', ...JOURNALS].map((suffix) => name + suffix)),
         run,
@@ -165,6 +171,19 @@ async function copyLocally(file: File, limit: Millis, place: SqlitePlace): Promi
     for (const descriptor of [from, to]) fs.closeSync(descriptor);
     if (file.copy === undefined) fs.rmSync(copy);
   }
+}
+
+/** Under the read transaction, the file gets no page that the WAL does not have by now. */
+function copyLog(file: File, room: number, { scratch }: SqlitePlace) {
+  const [name, path] = [`${file.name}-wal`, `${file.path}-wal`];
+  if (!file.isWal || !isLocked(file) || !isPlainFile(path)) return [];
+  using pinned = pinPath(Buffer.from(path), fs.constants.O_NONBLOCK);
+  const [stamp, { size, mtime, ino }] = [stampOf(path), fs.statSync(pinned.path)];
+  if (size > room) return [];
+  const copy = join(scratch, `wal-${ino}`);
+  fs.copyFileSync(pinned.path, copy);
+  fs.utimesSync(copy, mtime, mtime);
+  return { name, path, copy, stamp };
 }
 
 const LOCK_IGNORED = 'its lock did not prevent that. Use storage with snapshots';

@@ -1,4 +1,4 @@
-/** Copies a SQLite file with a rollback journal, with real restic, beside a writer that hardly waits for a lock. */
+/** Copies a SQLite file with real restic, beside a writer that hardly waits for a lock. */
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -64,7 +64,8 @@ function application(everyMillis: number, journal = 'delete') {
         kind: 'Restored',
       });
       expect(fs.statSync(join(target, 'app.db')).mode & 0o777).toBe(0o640);
-      expect(overlay === undefined || fs.statSync(join(target, 'app.db-journal')).size === 0).toBe(true);
+      const hasJournal = overlay !== undefined && journal !== 'wal';
+      expect(!hasJournal || fs.statSync(join(target, 'app.db-journal')).size === 0).toBe(true);
       const restored = new DatabaseSync(join(target, 'app.db'));
       expect(restored.prepare('PRAGMA integrity_check').all()).toEqual([{ integrity_check: 'ok' }]);
       const records = restored.prepare('SELECT n FROM records').all();
@@ -99,6 +100,21 @@ test.each([
     expect(await app.restore(idle, second)).toBe(app.state.written);
   },
 );
+
+test('in WAL mode, every restored row has its file, and nothing is locked', async () => {
+  using app = application(5, 'wal');
+  const first = await app.backUp();
+  const acknowledged = app.state.written;
+  const second = await app.backUp();
+  app.stop();
+  const idle = await app.backUp();
+
+  await app.restore(first);
+  expect(await app.restore(second, first)).toBeGreaterThanOrEqual(acknowledged);
+  expect(await app.restore(idle, second)).toBe(app.state.written);
+  expect([app.state.errors, second.sqlite]).toEqual([[], {}]);
+  expect([second.overlay?.paths, idle.overlay]).toEqual([['app.db-wal'], undefined]);
+});
 
 test.each([
   ['does not fit in scratch space', {}, { scratchBytes: 8_000_000 }],
