@@ -117,9 +117,7 @@ export function startTriggers(
   objective.informer(SERVICES, { labelSelector: RECORD_LABEL }, signal);
   const regionInformer = watch(objective, regionHealthKind, signal, [
     { of: generation, act: regionChanged },
-    { of: verdict, act: everyScenario },
-    { of: withheld, act: everyScenario },
-    { of: (region) => String(agentAnswers(storedRegion(region).status)), act: everyScenario },
+    { of: health, act: everyScenario },
     notifyReaction,
     { ...notifyReaction, of: testRequest },
   ]);
@@ -171,8 +169,11 @@ const noticeIds = (object: KubeObject): string =>
     .join(' ');
 const runsIn = ({ metadata }: KubeObject): string => metadata.annotations?.[RUNS_IN_ANNOTATION] ?? '';
 const testRequest = ({ metadata }: KubeObject): string => metadata.annotations?.[TEST_ANNOTATION] ?? '';
-const verdict = (object: KubeObject): string => storedRegion(object).status?.verdict ?? '';
-const withheld = (object: KubeObject): string => String(storedRegion(object).status?.withheld !== undefined);
+/** A region that is still `Failed` may run again, and its scenarios' data loss then grows. */
+function health(region: KubeObject): string {
+  const { status } = storedRegion(region);
+  return [status?.verdict, !status?.withheld, agentAnswers(status), status?.outage?.downSince].join();
+}
 const phase = (object: KubeObject): string => storedExecution(object).status?.phase ?? '';
 const restoreStage = (object: KubeObject): string =>
   `${isHalfRestored(storedExecution(object))} ${recaptureStart(storedExecution(object))}`;

@@ -29,8 +29,8 @@ const RECOVERY_MILLIS = 60_000;
 const STOP_SECONDS = 70;
 /** A poll, the time for its answer, and a pass. */
 const SILENCE_MILLIS = 11_000;
-/** A list of the orders, a ping and the two reads of its own cluster, every five seconds. */
-const IDLE_REQUESTS = 52;
+/** A list of the orders, a ping and the two reads of its own cluster, every five seconds. A new ping adds a round and two writes. */
+const IDLE_REQUESTS = 56;
 /** A planted file may be replaced by a valid order at any time, so each poll reads it. */
 const PER_PLANTED_ORDER = 13;
 
