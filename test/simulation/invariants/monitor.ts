@@ -125,8 +125,9 @@ export function monitor(world: World): Stopwatch {
     );
     [requestsBefore, earlyCaptures] = [total, 0];
     world.timeline.note('status', `${count} requests in the last minute; ${moverPods} mover Pods so far`);
-    checkAgentRequests(idleSeconds > 90);
-    if (idleSeconds <= 90 || unfinished(world).length > 0) return;
+    const isIdle = idleSeconds > 90 && unfinished(world).length === 0;
+    checkAgentRequests(isIdle);
+    if (!isIdle) return;
     // Damage may be found long after it was done. Each harm allows for one more capture, once.
     const isRepair = count > limit && count <= limit + perScenario && repairs < world.harms.length;
     if (isRepair) repairs += 1;
