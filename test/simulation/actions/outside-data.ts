@@ -23,7 +23,8 @@ const POD = {
 };
 
 /** The user gives the database up, in both regions. */
-function removeCache({ regions, truth }: World, application: Application): void {
+function removeCache({ regions, truth, now }: World, application: Application): void {
+  truth.cacheRemovedAt.set(application, now);
   truth.hasDeletions.add(application);
   for (const { api } of regions) {
     const pods = api.all('Pod', application).filter(({ metadata }) => truth.onlyCopies.delete(metadata.uid));

@@ -135,6 +135,7 @@ function disturbNodes(world: World, application: Application, home: ModelCluster
             return false;
           }
           placement.reversals.push(...reversals);
+          world.displacedVolumes += 1;
           unsettle(world, how === 'taint' || how === 'relabel');
           return true;
         }),

@@ -5,6 +5,7 @@ import { START } from '../kernel/scheduler.ts';
 import type { ModelCluster } from '../kubernetes/cluster.ts';
 import type { Application } from '../sequence.ts';
 import { applicationNamed, CACHE, runningWorkloads } from '../world/applications.ts';
+import { AGENT_SECRET, MOVER_NAMESPACE } from '../world/installation.ts';
 import {
   applicationOf,
   conditionOf,
@@ -211,6 +212,9 @@ export function watchAgents(world: World): void {
 export function checkReturns(world: World, stopwatch: Stopwatch): void {
   for (const { region } of world.agents) {
     if (!world.faults.has(`partition ${region.name}`) || world.faults.quietSeconds(harmlessTo(region)) < 20)
+      continue;
+    // An operator that was cut off in the first seconds of its installation has not told the agent of the bucket.
+    if (textAt(region.api.get('Secret', MOVER_NAMESPACE, AGENT_SECRET), 'data', 'config') === undefined)
       continue;
     for (const application of world.applications()) {
       const isDue =

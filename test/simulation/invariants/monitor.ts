@@ -128,8 +128,9 @@ export function monitor(world: World): Stopwatch {
     const isIdle = idleSeconds > 90 && unfinished(world).length === 0;
     checkAgentRequests(isIdle);
     if (!isIdle) return;
-    // Damage may be found long after it was done. Each harm allows for one more capture, once.
-    const isRepair = count > limit && count <= limit + perScenario && repairs < world.harms.length;
+    // Damage may be found long after it was done. Each harm or displaced volume allows for one more capture, once.
+    const causes = world.harms.length + world.displacedVolumes;
+    const isRepair = count > limit && count <= limit + perScenario && repairs < causes;
     if (isRepair) repairs += 1;
     world.judge(
       'too-many-requests',

@@ -80,7 +80,9 @@ function miscounted(world: World, move: Move): string | undefined {
   ).filter(({ description }) => /^volume \S+ is "[^"]*0 other files"/.test(description));
   if (empty.length > (execution.status?.report?.emptyVolumes ?? 0))
     return `${empty.length} volumes are empty`;
-  const hasCache = source.api.get('Deployment', application, CACHE) !== undefined;
+  const hasCache =
+    source.api.get('Deployment', application, CACHE) !== undefined ||
+    (world.truth.cacheRemovedAt.get(application) ?? 0) > move.startedAt;
   const hasCause = uncopied.length > 0 || hasCache || world.harms.length > 0 || claims.length === 0;
   return hasCause ? undefined : 'every volume has a copy';
 }

@@ -52,6 +52,8 @@ export class Truth {
   readonly deployedAt = new Map<Application, number>();
   /** The applications from which a user has deleted files or objects. */
   readonly hasDeletions = new Set<string>();
+  /** When a user last removed an application's database on an emptyDir. */
+  readonly cacheRemovedAt = new Map<Application, number>();
   /** Volumes, as `shop/data`, that get their documents when they are first mounted. */
   readonly newVolumes = new Set<string>();
   /** The sets of documents that no user has given up, and whether the store has had them. */

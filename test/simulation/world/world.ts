@@ -94,6 +94,8 @@ export class World implements Surroundings {
   /** Called when an operator deletes an object of a store. */
   readonly removalListeners: ((key: string) => void)[] = [];
   readonly harms: Harm[] = [];
+  /** How often a change of its nodes has made a pre-filled volume unusable. */
+  displacedVolumes = 0;
   /** The snapshots and points that were ever damaged. */
   readonly damaged = new Set<string>();
   /** When the last move of each application succeeded. */
