@@ -12,7 +12,7 @@ import {
   LACKS_OWNERS_ANNOTATION,
   needsOnlyComparison,
 } from '../../../../domain/data/mover/fill-journal.ts';
-import { explainFailure, isWaitingPod } from '../../../../domain/data/mover/pod.ts';
+import { explainFailure } from '../../../../domain/data/mover/pod.ts';
 import type { RepositoryHealth } from '../../../../domain/data/mover/repository-health.ts';
 import { type BusyState, runTimeOf } from '../../../../domain/data/mover/staging-state.ts';
 import type { MoverFailure, MoverResult } from '../../../../domain/data/mover/task.ts';
@@ -32,7 +32,7 @@ import { diagnose, isDamage, updateHealth } from '../repository/health.ts';
 import { goalOf, removeAlias } from './staging.ts';
 import type { Staging } from './staging-request.ts';
 import { seedName } from './start-fill.ts';
-import { keepAfter } from './waiting-filler.ts';
+import { fillerIn, keepAfter } from './waiting-filler.ts';
 
 type Running = Pick<BusyState, 'pod' | 'staged'>;
 type AwaitedPod = Running & Pick<BusyState, 'age'>;
@@ -60,8 +60,8 @@ export async function describeRun(
   staging: Staging,
   signal: AbortSignal,
 ): Promise<StagingProgress> {
-  // A waiting Pod answers over its connection, and keeps running.
-  const awaitedPod = isWaitingPod(pod) ? undefined : pod;
+  // A waiting Pod answers over its connection, and keeps running. Without a connection it ends as any other does.
+  const awaitedPod = fillerIn(pod, staging) === undefined ? pod : undefined;
   const running = { kind: 'waiting', isProgressing: true, awaitedPod } as const;
   if (age < REPORT_EVERY) return { ...running, message: 'restoring its data' };
   const progress = await reportProgress(pod, staging, reportingOf(staging), signal);

@@ -42,7 +42,8 @@ const entryOf = ({ metadata }: KubeObject, staging: Staging): Filler | undefined
     .filter((one) => one.kind === 'Filler')
     .find(({ podUid }) => podUid === metadata.uid);
 
-const fillerIn = (pod: KubeObject, staging: Staging): WaitingPod | undefined => entryOf(pod, staging)?.pod;
+export const fillerIn = (pod: KubeObject, staging: Staging): WaitingPod | undefined =>
+  entryOf(pod, staging)?.pod;
 
 /** A Pod does not notice when a node's path gets another disk, and an execution must see what the application will. */
 export const mayHaveStaleMount = (
