@@ -1,7 +1,7 @@
 /** A region is cut off but keeps running, and its fence agent, or what that relies on, fails or is misled. */
 import { at, textAt } from '../../../src/api/fields.ts';
 import { FENCE_LABEL } from '../../../src/api/ownership.ts';
-import { noteRemoval } from '../invariants/fence-agent.ts';
+import { awaitsSetup, noteRemoval } from '../invariants/fence-agent.ts';
 import { fenceOf } from '../invariants/fences.ts';
 import { announceReturn } from '../invariants/one-region.ts';
 import type { ModelCluster } from '../kubernetes/cluster.ts';
@@ -245,6 +245,7 @@ export const FENCE_AGENT_ACTIONS: Actions = {
       ['', 'without operator', 'after a cancel'].flatMap((label) =>
         choice(label, async () => {
           const { application, source } = home;
+          const isSetUp = !awaitsSetup(world, source);
           cutPower(world, source, Infinity);
           let outcome = await failOver(world, home);
           if (label === 'after a cancel')
@@ -256,7 +257,7 @@ export const FENCE_AGENT_ACTIONS: Actions = {
           await world.until(120, () => movesOf(world, application).length === 0);
           await world.wait(10);
           const { isComplete } = world.departures.of(source, application);
-          const isOwed = isComplete && world.faults.periods.length === 1;
+          const isOwed = isSetUp && isComplete && world.faults.periods.length === 1;
           if (label === 'without operator')
             for (const operator of world.operators) if (!operator.isStopped) operator.kill(90);
           world.faults.begin(`partition ${source.name}`, CUT_OFF_SECONDS);

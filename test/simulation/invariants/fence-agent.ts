@@ -43,6 +43,13 @@ const serves = (region: ModelCluster, application: Application): boolean =>
 const harmlessTo = ({ name }: ModelCluster): RegExp =>
   new RegExp(`^partition (of all routes to )?${name}$|^wrong clock|^meddled`);
 
+const knowsBucket = ({ api }: ModelCluster): boolean =>
+  textAt(api.get('Secret', MOVER_NAMESPACE, AGENT_SECRET), 'data', 'config') !== undefined;
+
+/** The installation is seconds old, and the operator has not yet told the region's agent of the bucket. */
+export const awaitsSetup = (world: World, region: ModelCluster): boolean =>
+  world.now <= START + SETUP_MILLIS && !knowsBucket(region);
+
 /** Nothing but `tolerated` and a partition has disturbed the agent since shortly before that time. */
 const hasWorkedSince = (world: World, region: ModelCluster, time: number, tolerated?: RegExp): boolean =>
   world.agents.length > 0 &&
@@ -214,8 +221,7 @@ export function checkReturns(world: World, stopwatch: Stopwatch): void {
     if (!world.faults.has(`partition ${region.name}`) || world.faults.quietSeconds(harmlessTo(region)) < 20)
       continue;
     // An operator that was cut off in the first seconds of its installation has not told the agent of the bucket.
-    if (textAt(region.api.get('Secret', MOVER_NAMESPACE, AGENT_SECRET), 'data', 'config') === undefined)
-      continue;
+    if (!knowsBucket(region)) continue;
     for (const application of world.applications()) {
       const isDue =
         world.departures.of(region, application).isComplete &&
