@@ -1,5 +1,5 @@
 /** Files come back exactly, and leave the others alone. An opened database runs alone, and is no DR test. */
-import type { Files } from '../data/disk.ts';
+import type { Disk, Files } from '../data/disk.ts';
 import { filesAt } from '../data/put-back.ts';
 import { storedCopies } from '../data/repository.ts';
 import type { Execution, Scenario } from '../world/resources.ts';
@@ -15,25 +15,38 @@ const putBackOf = ({ status }: Execution) => status?.steps?.find(({ kind }) => k
 
 interface Start {
   readonly at: number;
+  readonly disk: Disk;
   readonly files: Files;
+  /** The copy that is put back, or whose restore is undone. */
+  readonly copy: Files | undefined;
+}
+
+/** A failover in between may have lost changes to files that the restore left alone. No undo brings those back. */
+function afterUndo(start: Start, { disk, files, copy }: Start): Files {
+  if (start.disk === disk || copy === undefined) return files;
+  const leftAlone = [...start.files].filter(([name]) => !copy.has(name));
+  return new Map([...leftAlone, ...[...files].filter(([name]) => copy.has(name))]);
 }
 
 function checkFiles(world: World, execution: Execution, starts: Map<string, Start>): void {
   const { metadata, spec, status } = execution;
   const [, namespace = '', claim = ''] = spec?.objects?.[0]?.split('/') ?? [];
-  const { files } = world.cluster(status?.plan?.recoveryRegion).diskOf(namespace, claim) ?? {};
-  if (files === undefined) return;
-  const start = starts.getOrInsert(metadata.name, { at: world.now, files });
+  const disk = world.cluster(status?.plan?.recoveryRegion).diskOf(namespace, claim);
+  if (disk === undefined) return;
+  const [{ files }, undone] = [disk, starts.get(spec?.undo ?? '')];
+  const stored = storedCopies(world.bucket).find(
+    ({ point, repository }) => point === status?.plan?.recoveryPoint && repository.includes(`.${claim}`),
+  );
+  const copy = spec?.undo === undefined ? stored?.files : undone?.copy;
+  const start = starts.getOrInsert(metadata.name, { at: world.now, disk, files, copy });
   if (putBackOf(execution)?.phase !== 'Succeeded') return;
-  const undone = starts.get(spec?.undo ?? '');
   // A user's edit or another restore in between changes the right result.
   const since = undone?.at ?? start.at;
   if (world.lastEditAt >= since || [...starts.values()].some(({ at }) => at > since && at < start.at)) return;
-  const copy = storedCopies(world.bucket).find(
-    ({ point, repository }) => point === status?.plan?.recoveryPoint && repository.includes(`.${claim}`),
-  );
   const expected =
-    spec?.undo === undefined ? copy && new Map([...start.files, ...copy.files]) : undone?.files;
+    spec?.undo === undefined
+      ? copy && new Map([...start.files, ...copy])
+      : undone && afterUndo(start, undone);
   if (expected === undefined) return;
   world.judge(
     'wrong-files-put-back',
