@@ -46,7 +46,7 @@ import {
   prepareRecovery,
   type RecoverOptions,
   type Recovery,
-  signedWebhooks,
+  skippedReplicators,
 } from './recover-plan.ts';
 import { type RegionRecoverOptions, recoverRegion } from './recover-region.ts';
 import { scenarioCommand, withScenario } from './store-commands.ts';
@@ -181,9 +181,9 @@ async function recover(recovery: Recovery, options: RecoverOptions, cli: CliCont
           acceptEmpty: options.acceptEmpty,
           reason: 'antipode recover',
           control: {
-            skip: signedWebhooks(spec).map((name) => ({
+            skip: skippedReplicators(spec, options).map(({ name, why }) => ({
               step: pendingStep('Promote', name).id,
-              comment: 'a signed webhook must be promoted manually',
+              comment: why,
             })),
           },
           requestedBy: await whoAmI(target, cli.signal),

@@ -171,9 +171,8 @@ export async function prepareRecovery(
       ...held,
       ...unswitchedHostNotes(objectsIn(point), written.dns).map(({ message }) => message),
       ...notes,
-      ...signedWebhooks(written).map(
-        (replicator) =>
-          `replicator ${replicator} is skipped, because its signing key is in the objective cluster. Promote its system manually before you continue`,
+      ...skippedReplicators(written, options).map(
+        (one) => `replicator ${one.name} is skipped, because ${one.why}`,
       ),
       typeof found === 'string'
         ? unreached(found)
@@ -182,8 +181,13 @@ export async function prepareRecovery(
   };
 }
 
-export const signedWebhooks = (spec: DRScenarioSpec): readonly string[] =>
-  replicatorsOf(spec).flatMap(({ name, webhook }) => (webhook?.secretName === undefined ? [] : [name]));
+const SIGNED = 'its signing key is in the objective cluster. Promote its system manually before you continue';
+const REHEARSED = "a rehearsal must not promote production's replica";
+
+export const skippedReplicators = (spec: DRScenarioSpec, { rehearsal = false }: RecoverOptions) =>
+  replicatorsOf(spec)
+    .filter(({ webhook }) => rehearsal || webhook?.secretName !== undefined)
+    .map(({ name }) => ({ name, why: rehearsal ? REHEARSED : SIGNED }));
 
 async function specOf(
   { manifest }: OpenPoint,
