@@ -22,6 +22,8 @@ import type { Stopwatch } from './stopwatch.ts';
 
 /** The operator withdraws an order, and the agent may just have read it. */
 const WITHDRAWAL_MILLIS = 15_000;
+/** An order that cannot be withdrawn holds until the agent has not read its orders for 30 seconds. A round follows. */
+const CHALLENGE_MILLIS = 32_000;
 /** The operator connects a new agent, and the region's status shows its first answer. */
 const SETUP_MILLIS = 15_000;
 /** A ping, its answer and the status show that an agent works again. */
@@ -96,7 +98,11 @@ function checkFenceWrite(world: World, region: ModelCluster, policy: unknown): v
   // It only repairs a fence that exists, which stops nothing new.
   if (moveIn(fenceOf(region, application)) === moveIn(policy)) return;
   departure.fencedAt = world.now;
+  const isOrderStuck =
+    departure.orderedAt > world.now - CHALLENGE_MILLIS &&
+    world.faults.occurredSince(departure.orderedAt, /^no bucket outside the regions$/);
   const isMovedAway =
+    isOrderStuck ||
     isFailingOver(world, region, application) ||
     runsAway(world, region, application) ||
     Math.max(departure.orderedAt, departure.ranAwayAt) > world.now - WITHDRAWAL_MILLIS;
