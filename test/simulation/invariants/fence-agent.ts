@@ -34,6 +34,8 @@ const STOP_SECONDS = 70;
 const SILENCE_MILLIS = 11_000;
 /** A list of the orders, a ping and the two reads of its own cluster, every five seconds. A new ping adds a round and two writes. */
 const IDLE_REQUESTS = 56;
+/** A renewal between a round's reads of the Secret and of the ping changes the term twice: one more round and write. */
+const PER_RENEWAL = 5;
 /** A planted file may be replaced by a valid order at any time, so each poll reads it. */
 const PER_PLANTED_ORDER = 13;
 
@@ -45,12 +47,12 @@ const serves = (region: ModelCluster, application: Application): boolean =>
 const harmlessTo = ({ name }: ModelCluster): RegExp =>
   new RegExp(`^partition (of all routes to )?${name}$|^wrong clock|^meddled`);
 
-const knowsBucket = ({ api }: ModelCluster): boolean =>
-  textAt(api.get('Secret', MOVER_NAMESPACE, AGENT_SECRET), 'data', 'config') !== undefined;
+const configOf = ({ api }: ModelCluster): string | undefined =>
+  textAt(api.get('Secret', MOVER_NAMESPACE, AGENT_SECRET), 'data', 'config');
 
 /** The installation is seconds old, and the operator has not yet told the region's agent of the bucket. */
 export const awaitsSetup = (world: World, region: ModelCluster): boolean =>
-  world.now <= START + SETUP_MILLIS && !knowsBucket(region);
+  world.now <= START + SETUP_MILLIS && configOf(region) === undefined;
 
 /** Nothing but `tolerated` and a partition has disturbed the agent since shortly before that time. */
 const hasWorkedSince = (world: World, region: ModelCluster, time: number, tolerated?: RegExp): boolean =>
@@ -227,7 +229,7 @@ export function checkReturns(world: World, stopwatch: Stopwatch): void {
     if (!world.faults.has(`partition ${region.name}`) || world.faults.quietSeconds(harmlessTo(region)) < 20)
       continue;
     // An operator that was cut off in the first seconds of its installation has not told the agent of the bucket.
-    if (!knowsBucket(region)) continue;
+    if (configOf(region) === undefined) continue;
     for (const application of world.applications()) {
       const isDue =
         world.departures.of(region, application).isComplete &&
@@ -250,8 +252,11 @@ export function checkReturns(world: World, stopwatch: Stopwatch): void {
 
 /** @returns the check for each minute. The agents' requests do not count as the operator's. */
 export function agentRequestCheck(world: World): (isIdle: boolean) => void {
+  const configs = new Map<ModelCluster, string | undefined>();
   return (isIdle) => {
     for (const agent of world.agents) {
+      const renewal = configs.get(agent.region) === configOf(agent.region) ? 0 : PER_RENEWAL;
+      configs.set(agent.region, configOf(agent.region));
       const planted = [...world.planted].filter(
         ([key, body]) =>
           key.includes(`/${uidOf(agent.region)}/orders/`) && world.bucket.objects.get(key) === body,
@@ -259,7 +264,7 @@ export function agentRequestCheck(world: World): (isIdle: boolean) => void {
       world.judge(
         'too-many-requests',
         isIdle &&
-          agent.requests > IDLE_REQUESTS + planted.length * PER_PLANTED_ORDER &&
+          agent.requests > IDLE_REQUESTS + renewal + planted.length * PER_PLANTED_ORDER &&
           `the ${agent.name} sent ${agent.requests} requests in an idle minute`,
       );
       agent.requests = 0;
