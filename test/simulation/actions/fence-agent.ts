@@ -245,7 +245,7 @@ export const FENCE_AGENT_ACTIONS: Actions = {
       ['', 'without operator', 'after a cancel'].flatMap((label) =>
         choice(label, async () => {
           const { application, source } = home;
-          const isSetUp = !awaitsSetup(world, source);
+          const [isSetUp, cutAt] = [!awaitsSetup(world, source), world.now];
           cutPower(world, source, Infinity);
           let outcome = await failOver(world, home);
           if (label === 'after a cancel')
@@ -256,8 +256,9 @@ export const FENCE_AGENT_ACTIONS: Actions = {
             );
           await world.until(120, () => movesOf(world, application).length === 0);
           await world.wait(10);
-          const { isComplete } = world.departures.of(source, application);
-          const isOwed = isSetUp && isComplete && world.faults.periods.length === 1;
+          const { isComplete, orderedAt } = world.departures.of(source, application);
+          // If the failover was refused, the departure is that of an earlier one, which `open` has reversed.
+          const isOwed = isSetUp && isComplete && orderedAt > cutAt && world.faults.periods.length === 1;
           if (label === 'without operator')
             for (const operator of world.operators) if (!operator.isStopped) operator.kill(90);
           world.faults.begin(`partition ${source.name}`, CUT_OFF_SECONDS);
