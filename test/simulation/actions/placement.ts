@@ -233,6 +233,9 @@ async function expectShown(
     );
   }
   for (const reverse of reversals) reverse();
+  // This edit comes minutes after the step began, and frees the work that the obstacle has held up.
+  world.lastActionAt = world.now;
+  world.timeline.note('status', `no longer true: ${description}`);
   await untilCaptured(world, application);
   await world.until(seconds, () => isCalm(world));
 }
