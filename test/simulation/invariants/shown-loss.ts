@@ -78,6 +78,14 @@ function startOfColumn(loss = ''): number | undefined {
   return time === undefined ? undefined : Date.parse(time) - (parseDuration(duration ?? '') ?? 0);
 }
 
+/** The agent's poll, the operator's next look at a silent agent, and a health check. */
+const ANSWER_MILLIS = 26_000;
+
+/** Without any route and without its agent, nothing tells a region that runs from one that is down. */
+const looksLost = ({ faults, now }: World, { name }: ModelCluster): boolean =>
+  faults.has(`partition of all routes to ${name}`) &&
+  faults.occurredSince(now - ANSWER_MILLIS, new RegExp(`^((dead|paused) agent|no bucket) in ${name}$`));
+
 export async function checkShownLosses(world: World): Promise<void> {
   if (world.objective.isDown) return;
   const [before, at] = [scenarios(world), world.now];
@@ -100,6 +108,7 @@ export async function checkShownLosses(world: World): Promise<void> {
     const source = world.cluster(activeRegion);
     if (
       movesOf(world, application).length > 0 ||
+      looksLost(world, source) ||
       world.runningIn(application).includes(world.otherRegion(source))
     )
       continue;

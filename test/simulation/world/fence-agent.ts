@@ -46,7 +46,7 @@ export class FenceAgent {
 
   freeze(seconds: number): void {
     const process = this.#process;
-    if (process === undefined) return;
+    if (process === undefined || process.frozenUntil > this.#world.now) return;
     // The events of a frozen process cannot be brought forward, so the kubelet replaces it if the fault ends early.
     process.frozenUntil = this.#world.now + seconds * 1000;
     this.#world.faults.begin(`paused ${this.name}`, seconds, () => {
