@@ -315,6 +315,7 @@ export const PLACEMENT_ACTIONS: Actions = {
         ['2Gi', TYPO].flatMap((size) =>
           choice(size, () => {
             resize(home, application, claim, size);
+            if (size === TYPO) world.displacedVolumes += 1;
             world.placement.reversals.push(() => {
               for (const region of world.regions)
                 if (
