@@ -1,7 +1,8 @@
 import { expect, it } from 'vitest';
 import { memoryCluster } from '../../../test/support/memory-cluster.ts';
+import { anEnded, plan } from '../../../test/support/report/execution.ts';
 import { drExecutionSpec } from '../../api/v1alpha1/dr-execution.ts';
-import { openJournal } from './journal.ts';
+import { continuationOf, openJournal } from './journal.ts';
 
 const { signal } = new AbortController();
 
@@ -18,3 +19,32 @@ it('continues the journal of an earlier run', async () => {
 
   expect((await open()).last?.name).toBe('first');
 });
+
+const REFUSED = expect.stringContaining('--restart');
+const CONTINUED = expect.objectContaining({ last: expect.objectContaining({ name: 'first' }) });
+const REPLACED = expect.objectContaining({ last: undefined, replaces: true });
+
+it.each([
+  [true, 'Running', {}, REFUSED],
+  [true, 'Failed', {}, REFUSED],
+  [true, 'Succeeded', {}, REFUSED],
+  [false, 'Running', { rehearsal: true }, REFUSED],
+  [true, 'Running', { rehearsal: true }, CONTINUED],
+  [false, 'Running', {}, CONTINUED],
+  [undefined, 'Running', {}, CONTINUED],
+  [true, 'Running', { restart: true }, REPLACED],
+  [false, 'Running', { rehearsal: true, restart: true }, REPLACED],
+] as const)(
+  'changes the mode only by starting again: rehearsal %s, %s, repeated with %j',
+  async (isRehearsal, phase, options, expected) => {
+    const { spec, status } = anEnded({ plan, steps: [] });
+    const { cluster } = memoryCluster('eu-north', {});
+    const open = () => openJournal(cluster, 'antipode-system', { namespace: 'dr', name: 'shop' }, signal);
+    const entry = { name: 'first', spec: drExecutionSpec.parse(spec), status: { ...status, phase } };
+    await (await open()).save({ ...entry, isRehearsal }, signal);
+
+    const continuation = await continuationOf((await open()).last, options, cluster, signal);
+
+    expect(continuation).toEqual(expected);
+  },
+);

@@ -25,6 +25,8 @@ const entry = z.object({
   spec: drExecutionSpec,
   status: drExecutionStatus,
   successor: successor.optional().catch(undefined),
+  /** Absent in the journals of earlier releases. */
+  isRehearsal: z.boolean().optional(),
 });
 export type JournalEntry = z.infer<typeof entry>;
 
@@ -127,12 +129,14 @@ export interface Continuation {
   readonly notes: readonly string[];
 }
 
+type ContinuationOptions = Readonly<{ point?: string | undefined; restart?: boolean; rehearsal?: boolean }>;
+
 export const RESTART_HINT = 'To restore the application again, overwriting its objects there, pass --restart';
 
 /** @returns why the command must stop, with the way out. @throws KubeError */
 export async function continuationOf(
   last: JournalEntry | undefined,
-  { point, restart = false }: { readonly point?: string | undefined; readonly restart?: boolean },
+  { point, restart = false, rehearsal = false }: ContinuationOptions,
   cluster: Cluster,
   signal: AbortSignal,
 ): Promise<Continuation | string> {
@@ -145,9 +149,12 @@ export async function continuationOf(
     if (missing.length > 0) return `${done}, but it no longer has ${firstFew(missing, 3)}. ${RESTART_HINT}`;
     if (isOtherPoint) return `${done}. ${RESTART_HINT}`;
   }
+  if (restart || isOtherPoint) return { last: undefined, wanted: point, replaces: true, notes: [] };
+  // The first run has decided whether the source is fenced and replicators are promoted.
+  if (last.isRehearsal === !rehearsal)
+    return `nothing was changed: this cluster has a ${rehearsal ? 'real recovery' : 'rehearsal'} from ${startedAt}, which continues only ${rehearsal ? 'without' : 'with'} --rehearsal. ${RESTART_HINT}`;
   const notes = [`continues the recovery that started at ${startedAt}`];
-  if (!restart && !isOtherPoint) return { last, wanted: plan.recoveryPoint, notes };
-  return { last: undefined, wanted: point, replaces: true, notes: [] };
+  return { last, wanted: plan.recoveryPoint, notes };
 }
 
 /** Other kinds, such as Jobs and Pods, come and go while the application runs. */

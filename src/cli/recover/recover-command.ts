@@ -190,16 +190,17 @@ async function recover(recovery: Recovery, options: RecoverOptions, cli: CliCont
         }),
         status: {},
       };
+  const isRehearsal = options.rehearsal === true;
   const recordMove = moveRecorder({
     scenario,
     target,
-    store: options.rehearsal === true ? undefined : recovery.store,
+    store: isRehearsal ? undefined : recovery.store,
     fence: facts.fence,
     clock: cli.clock,
     log: warningsTo(cli),
   });
   const save = async (entry: JournalEntry, signal: AbortSignal): Promise<void> => {
-    if (entry.status.plan !== undefined) await journal.save({ ...entry, successor }, signal);
+    if (entry.status.plan !== undefined) await journal.save({ ...entry, successor, isRehearsal }, signal);
     await recordMove(entry, signal);
   };
   // An earlier run may have been interrupted between the two writes.

@@ -129,7 +129,7 @@ export async function prepareRecovery(
   const owner = await readOwnerRecord(store, scenario, signal);
   const { confirmedAt } = await withConfirmation({ name, digest: point.digest }, store, signal);
   const leavesSource = options.rehearsal === true || last?.status.phase === 'Succeeded';
-  // A finished rehearsal has no successor. Repeating it without the flag shows no prompt.
+  // In a journal without `isRehearsal`, a finished rehearsal has no successor. Repeating it shows no prompt.
   const isRehearsal = leavesSource && (options.rehearsal === true || last?.successor === undefined);
   const sourceCluster = isRehearsal ? undefined : await clusterOf(point.manifest, points, store, signal);
   const [found, pinged] = await Promise.all([
