@@ -5,6 +5,7 @@ import { applicationNamed } from '../world/applications.ts';
 import { dr, readStatus, type StatusRow } from '../world/cli.ts';
 import { FINALIZER } from '../world/faults.ts';
 import { hostnameOf } from '../world/installation.ts';
+import { hasPlacement, podsOf, withRoomForMover } from '../world/placement.ts';
 import {
   applicationOf,
   type Execution,
@@ -115,6 +116,15 @@ function removeFillers({ world, value: region }: Case): void {
     if (pod.metadata.name.startsWith('filler-')) api.remove(pod, { gracePeriodSeconds: 0 });
 }
 
+/** Only if no node that suits the application has room for a mover. Otherwise a failover must find that node itself. */
+function makeRoomAndFailOver(given: Case): Promise<unknown> {
+  const { world, scenario, value } = given;
+  const [application, target] = [applicationOf(scenario), world.cluster(value)];
+  const pods = application === undefined ? [] : podsOf(world.otherRegion(target), application);
+  if (!hasPlacement(target, pods.map(withRoomForMover))) removeFillers(given);
+  return failOver(given);
+}
+
 /** Only if the awaited application has no intact copy. Any other wait must end without a person. */
 async function startWithoutDependency({ world, scenario, row, value }: Case): Promise<void> {
   const awaited = applicationNamed(value);
@@ -164,6 +174,10 @@ const RESPONSES: readonly (readonly [RegExp, (given: Case) => unknown])[] = [
   [
     /give up all writes since .*kubectl dr (failover .*)/,
     ({ world, value }) => dr(world, `${value} --yes --no-wait`),
+  ],
+  [
+    /in (\w+), the mover Pod .*Insufficient cpu.*make room on the node.*next: fix the cause, then fail over/,
+    makeRoomAndFailOver,
   ],
   [/next: .*(fail over to \w+ (within|now)|complete the failover)/, failOver],
   [

@@ -9,6 +9,7 @@ import {
 } from '../kubernetes/controllers/node-filters.ts';
 import { isActive } from '../kubernetes/controllers/owned-objects.ts';
 import { claimNamesOf, type Node, namespaceOf, type Pod } from '../kubernetes/objects.ts';
+import { podAmount } from '../kubernetes/quantities.ts';
 import type { Application } from '../sequence.ts';
 import { MOVER_NAMESPACE } from './installation.ts';
 
@@ -52,6 +53,15 @@ export function hasPlacement(
     pods.toSorted((a, b) => Number(awaitsNeighbours(a)) - Number(awaitsNeighbours(b))),
     residents,
   );
+}
+
+const MOVER_RESOURCES = { requests: { cpu: '100m' } };
+
+/** A Pod without requests fits on a full node, but the mover that must first prepare its volumes there does not. */
+export function withRoomForMover(pod: Pod): Pod {
+  if (podAmount(pod.spec, 'requests', 'cpu') > 0 || claimNamesOf(pod).length === 0) return pod;
+  const containers = pod.spec.containers.slice(0, 1).map((one) => ({ ...one, resources: MOVER_RESOURCES }));
+  return { ...pod, spec: { ...pod.spec, containers } };
 }
 
 /** What users have done to nodes, constraints and sizes. */
