@@ -1,14 +1,19 @@
 /** Points stored by earlier releases must stay restorable, because a lost region cannot be captured again. */
 
+import { cp, mkdtemp, readdir, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeEach, expect, test } from 'vitest';
+import { afterAll, beforeEach, expect, onTestFinished, test } from 'vitest';
 import type { Lab } from '../../../hack/lab/types.ts';
-import { RELEASED } from '../../support/released.ts';
+import { MANIFESTS } from '../../../src/replication/points/layout.ts';
+import { createManifestCache, listPoints } from '../../../src/replication/points/list.ts';
+import { openPoint } from '../../../src/replication/points/points.ts';
+import { RELEASED, RELEASED_BUCKETS, releasedBucket } from '../../support/released.ts';
 import { nativeEngine } from '../../support/services.ts';
 import { directoryStore } from '../../support/store/directory-store.ts';
 import { aKey, keyringOf, withKeyring, withoutKey } from '../../support/store/keyring.ts';
 import { getLab } from '../lab.ts';
-import { clock, connect, restoreUnits, silent } from './support.ts';
+import { apply, clock, connect, pointOf, restoreUnits, silent, specFor } from './support.ts';
 
 const signal = new AbortController().signal;
 const CREATED = ['namespace/shop', 'namespace/shop-data', 'crd/promotions.shop.example.com'];
@@ -61,5 +66,54 @@ test.each([
     const promotions = ['-n', 'shop', 'get', 'promotions.shop.example.com', '-o', 'name'];
     expect(await lab.recovery.kubectl(promotions)).toContain('autumn');
     await target.close();
+  },
+);
+
+/** A store from before the recovery key gets one, which trusts its points. */
+async function storeOf(version: string) {
+  const signed = RELEASED_BUCKETS.find((one) => one === version);
+  const folder = await mkdtemp(join(tmpdir(), 'antipode-released-'));
+  onTestFinished(() => rm(folder, { recursive: true }));
+  await cp(join(RELEASED, version, signed ? 'bucket' : 'store'), folder, { recursive: true });
+  const files = directoryStore(folder);
+  const opening = signed ? withKeyring(files, (await releasedBucket(signed)).keyring) : withoutKey(files);
+  const names = (await readdir(join(folder, MANIFESTS))).map((file) => file.replace(/\.json$/, ''));
+  const points = await Promise.all(names.toSorted().map((name) => openPoint(opening, name, signal)));
+  const digests = points.map(({ digest }) => digest);
+  return { points, store: signed ? opening : withKeyring(files, keyringOf([await aKey()], digests)) };
+}
+
+test.each(['6e551e5', 'd3d676b', ...RELEASED_BUCKETS])(
+  'the store of release %s takes a new point, and keeps the others',
+  async (version) => {
+    const { points, store } = await storeOf(version);
+    const earlier = points.map(({ manifest }) => manifest).toReversed();
+    const [{ scenario, sequence }] = earlier;
+    const source = await connect(lab.recovery);
+    onTestFinished(() => source.close());
+    await apply(
+      lab.recovery,
+      { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'shop' } },
+      {
+        apiVersion: 'v1',
+        kind: 'ConfigMap',
+        metadata: { namespace: 'shop', name: 'new' },
+        data: { version },
+      },
+    );
+    const engine = nativeEngine({ store, clock, log: silent });
+
+    const point = await pointOf(engine, scenario, specFor(['shop']), source, signal);
+
+    expect(point.object('ConfigMap/shop/new')).toMatchObject({ data: { version } });
+    expect(point.manifest.sequence).toBe(sequence + 1);
+    const listed = await listPoints(
+      { store, manifests: createManifestCache(), log: silent },
+      scenario,
+      signal,
+    );
+    expect(listed.points.map(({ name }) => name)).toEqual(
+      [point.manifest, ...earlier].map(({ name }) => name),
+    );
   },
 );
