@@ -3,7 +3,7 @@
 import { cp, mkdtemp, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeEach, expect, onTestFinished, test } from 'vitest';
+import { afterAll, assert, beforeEach, expect, onTestFinished, test } from 'vitest';
 import type { Lab } from '../../../hack/lab/types.ts';
 import { MANIFESTS } from '../../../src/replication/points/layout.ts';
 import { createManifestCache, listPoints } from '../../../src/replication/points/list.ts';
@@ -88,7 +88,8 @@ test.each(['6e551e5', 'd3d676b', ...RELEASED_BUCKETS])(
   async (version) => {
     const { points, store } = await storeOf(version);
     const earlier = points.map(({ manifest }) => manifest).toReversed();
-    const [{ scenario, sequence }] = earlier;
+    assert(earlier[0]);
+    const { scenario, sequence } = earlier[0];
     const source = await connect(lab.recovery);
     onTestFinished(() => source.close());
     await apply(

@@ -78,5 +78,5 @@ test('a token service that hangs does not hold up the poll, and so a failover', 
 
   for (let second = 0; second < 5; second++) await clock.advance(seconds(1));
 
-  expect(await Promise.race([polled, 'still waiting'])).toEqual({});
+  expect(await Promise.race([polled, Promise.resolve('still waiting')])).toEqual({});
 });
