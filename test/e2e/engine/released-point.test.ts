@@ -89,7 +89,7 @@ test.each(['6e551e5', 'd3d676b', ...RELEASED_BUCKETS])(
     const { points, store } = await storeOf(version);
     const earlier = points.map(({ manifest }) => manifest).toReversed();
     assert(earlier[0]);
-    const { scenario, sequence } = earlier[0];
+    const { scenario, sequence = Number.NaN } = earlier[0];
     const source = await connect(lab.recovery);
     onTestFinished(() => source.close());
     await apply(
