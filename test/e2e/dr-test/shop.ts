@@ -95,6 +95,8 @@ export async function setUp(namespace: string): Promise<void> {
   const annotations = { 'lab.antipode.dev/answered-by': String(port) };
   const patch = JSON.stringify({ spec: { template: { metadata: { annotations } } } });
   await lab.source.kubectl(['-n', namespace, 'patch', 'deployment', 'web', '-p', patch]);
+  // A point from the middle of the rollout would restore the old template, whose Pods nothing answers.
+  await lab.source.kubectl(['-n', namespace, 'rollout', 'status', 'deployment/web', '--timeout=180s']);
   // Most charts name their only port, and the API server's proxy then requires that name.
   const named = JSON.stringify([{ op: 'add', path: '/spec/ports/0/name', value: 'http' }]);
   await lab.source.kubectl(['-n', namespace, 'patch', 'service', 'web', '--type=json', '-p', named]);
