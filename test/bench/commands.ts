@@ -3,7 +3,7 @@
  * many scenarios on the lab. Exits with 1 if a limit is exceeded.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { z } from 'zod';
 import { bundle } from '../../hack/bundle.ts';
 import { addOnPrograms } from '../../hack/harness/add-on.ts';
@@ -94,7 +94,9 @@ async function measure(lab: Lab): Promise<readonly Figure[]> {
   }
 }
 
-await Promise.all([bundle(), addOnPrograms(['restic'])]);
+const [program] = await Promise.all([addOnPrograms(['restic']), bundle()]);
+// The operator lists files with restic, which its image contains.
+process.env['PATH'] = `${dirname(program('restic'))}:${process.env['PATH']}`;
 const lab = await startLab({ progress: (line) => console.log(line) });
 try {
   const figures = await measure(lab);

@@ -37,6 +37,18 @@ test('the sum refuses a further large scenario until another is forgotten, but n
   expect(() => read(memory, 'c', 8)).not.toThrow();
 });
 
+test('the cluster-scoped objects that every scenario reads count once in the sum, and in full for each scenario', () => {
+  const memory = smallMemory();
+  const readRoles = (scenario: string, count: number) => {
+    const budget = memory.budget(scenario);
+    for (let index = 0; index < count; index += 1)
+      budget.add({ apiVersion: 'v1', kind: 'Role', metadata: { name: `${index}` }, rules: 'x'.repeat(1000) });
+  };
+  for (let index = 0; index < 50; index += 1) readRoles(`app-${index}`, 100);
+  expect(() => read(memory, 'a', 10)).not.toThrow();
+  expect(() => readRoles('b', 300)).toThrow(ScenarioTooLargeError);
+});
+
 test('a preview of a scenario that is already counted is not refused because of the sum', () => {
   const memory = smallMemory();
   read(memory, 'a', 10);

@@ -65,14 +65,17 @@ interface Part {
   expected: number;
 }
 
+/** Every scenario reads its region's cluster-scoped objects, of which the mirror has one copy for all. */
+type Usage = Record<'own' | 'shared', Size>;
+
 export function createMemory(values: LargeValues, limits: SizeLimits): Memory {
-  const scenarios = new Map<string, Size>();
+  const scenarios = new Map<string, Usage>();
   const budget = (scenario: string | undefined, sizeFor = sizeOf): SizeBudget => {
-    const size = { total: 0, inMemory: 0 };
+    const usage = { own: { total: 0, inMemory: 0 }, shared: { total: 0, inMemory: 0 } };
     const parts = new Map<string, Part>();
-    if (scenario !== undefined) scenarios.set(scenario, size);
+    if (scenario !== undefined) scenarios.set(scenario, usage);
     // The sum may already include the previewed scenario, which would then count twice.
-    const counted = scenario === undefined ? new Map<string, Size>() : scenarios;
+    const counted = scenario === undefined ? new Map<string, Usage>() : scenarios;
     const partOf = (kind: string, namespace: string | undefined): Part => {
       const key = `${kind} ${namespace ?? ''}`;
       return parts.getOrInsertComputed(key, () => ({ kind, namespace, tally: new SizeTally(), expected: 0 }));
@@ -85,11 +88,12 @@ export function createMemory(values: LargeValues, limits: SizeLimits): Memory {
         const { tally } = partOf(kindOf(object), object.metadata.namespace);
         const { total, inMemory } = tally;
         tally.set(object.metadata.name, sizeFor(object));
+        const size = object.metadata.namespace === undefined ? usage.shared : usage.own;
         size.total += tally.total - total;
         size.inMemory += tally.inMemory - inMemory;
-        const excess = findExcess(size, counted, limits);
+        const excess = findExcess(usage, counted, limits);
         if (excess === undefined) return;
-        if (scenario !== undefined && scenarios.get(scenario) === size) scenarios.delete(scenario);
+        if (scenario !== undefined && scenarios.get(scenario) === usage) scenarios.delete(scenario);
         throw new ScenarioTooLargeError(describeExcess(excess, [...parts.values()], values.problem()));
       },
     };
@@ -105,18 +109,19 @@ interface Excess {
 }
 
 function findExcess(
-  size: Size,
-  scenarios: ReadonlyMap<string, Size>,
+  usage: Usage,
+  scenarios: ReadonlyMap<string, Usage>,
   limits: SizeLimits,
 ): Excess | undefined {
   for (const measure of MEASURES) {
-    if (size[measure] > limits.scenario[measure]) return { measure, limit: limits.scenario[measure] };
+    const size = usage.own[measure] + usage.shared[measure];
+    if (size > limits.scenario[measure]) return { measure, limit: limits.scenario[measure] };
     const limit = limits.operator[measure];
     // A scenario within an equal share is never refused, so large scenarios cannot lock out small ones.
-    if (size[measure] <= limit / (scenarios.size + 1)) continue;
+    if (usage.own[measure] <= limit / (scenarios.size + 1)) continue;
     let others = 0;
-    for (const other of scenarios.values()) if (other !== size) others += other[measure];
-    if (size[measure] + others > limit) return { measure, limit, others };
+    for (const other of scenarios.values()) if (other !== usage) others += other.own[measure];
+    if (size + others > limit) return { measure, limit, others };
   }
   return undefined;
 }
