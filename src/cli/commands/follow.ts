@@ -2,7 +2,7 @@
 
 import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { withoutRepeatedCauses } from '../../domain/base/first-few.ts';
-import { elapsed, seconds, toRfc3339 } from '../../domain/base/time.ts';
+import { between, elapsed, type Millis, millis, seconds, toRfc3339 } from '../../domain/base/time.ts';
 import { ifClusterIsLost } from '../../domain/executions/liveness/liveness.ts';
 import { spanOf } from '../../domain/executions/report/critical-path.ts';
 import { hasEnded } from '../../domain/records/journal/ended.ts';
@@ -19,7 +19,8 @@ import { span } from '../output/durations.ts';
 import { line } from '../output/table.ts';
 import { groupProgress } from '../region/progress.ts';
 
-const POLL_INTERVAL = seconds(1);
+/** Polls delay the end of a command by a twentieth of its duration, within these bounds. */
+const pollInterval = (followed: Millis): Millis => millis(Math.min(1000, Math.max(100, followed / 20)));
 /** Most steps finish sooner, and need no line of their own. */
 const WAITING_AFTER = seconds(5);
 /** Progress figures change with every poll. */
@@ -46,6 +47,7 @@ export async function follow(
   const printedSteps = new Set<string>();
   const waitingLines = createWaitingLines(clock);
   const summarize = groupProgress(clock, print);
+  const since = clock.tick();
   let lastLine = '';
   const printIfChanged = (text: string): void => {
     if (text !== lastLine) print(`${text}\n`);
@@ -81,7 +83,7 @@ export async function follow(
         if (isIdle && message) printIfChanged(line(message));
       }
       if (!(object instanceof KubeError)) await whileWaiting?.();
-      await clock.sleep(POLL_INTERVAL, signal);
+      await clock.sleep(pollInterval(between(since, clock.tick())), signal);
     }
   } catch (error) {
     if (signal.aborted) return { kind: 'left' };
