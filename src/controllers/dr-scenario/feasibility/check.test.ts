@@ -363,8 +363,8 @@ describe('the feasibility status', () => {
       expect((await checked('down')).feasibility?.accepted).toBeDefined();
     });
 
-    it('keeps the region that it knows if a later request is denied', async () => {
-      const answers = ['eu-west-1'];
+    it('asks for its region only once for each spec', async () => {
+      const answers = ['eu-west-1', 'unasked'];
       const store = { ...directoryStore('/unused'), region: async () => answers.shift() };
       const { clock, pass: check } = setting([aPoint('p1')], [complete], () => store);
       const spec = {
@@ -379,6 +379,7 @@ describe('the feasibility status', () => {
       const view = viewOf(inputs, await check(inputs, first));
 
       expect(feasibilityStatus(status, view).feasibility?.findings).toMatchObject(IN_SOURCE);
+      expect(answers).toEqual(['unasked']);
     });
 
     it('keeps the finding after a restart while the bucket does not answer', async () => {

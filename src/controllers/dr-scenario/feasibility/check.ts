@@ -132,9 +132,7 @@ export async function checkFeasibility(
     const opened = await openPoint(request, cache, deps, signal);
     if (opened !== cache?.inProgress?.opened) {
       footprint = footprintOf(opened, request);
-      const bucket = deps.storeAt(request.store, request.scenario);
-      const located = await answerWithin(deps.clock, PASS_DEADLINE, signal, async (s) => bucket.region?.(s));
-      if (located.kind === 'answered') store = { region: located.value ?? store?.region };
+      store ??= await locateStore(request, deps, signal);
       if (request.sourceOutage === undefined) {
         platform = await comparePlatforms(checkPlatform, opened, request, deps, signal);
         lacking = undefined;
@@ -160,6 +158,12 @@ export async function checkFeasibility(
     const known = { graph: undefined, lacks: [], ...cache, footprint, store, platform, lacking, wasCompared };
     return { ...known, point, generation, fingerprint: undefined, ...skippedResult(message, deps) };
   }
+}
+
+async function locateStore(request: FeasibilityRequest, deps: FeasibilityCheckDeps, signal: AbortSignal) {
+  const bucket = deps.storeAt(request.store, request.scenario);
+  const located = await answerWithin(deps.clock, PASS_DEADLINE, signal, async (s) => bucket.region?.(s));
+  return located.kind === 'answered' ? { region: located.value } : undefined;
 }
 
 async function comparePlatforms<T>(
