@@ -19,6 +19,7 @@ import {
   memberCount,
   moveIdOf,
   placementOf,
+  replyToPing,
 } from '../../domain/executions/fencing/orders.ts';
 import { AGENT_SECRET } from '../../domain/objects/own-names.ts';
 import { SOURCE_STEP_LIMIT } from '../../domain/records/journal/pacing.ts';
@@ -89,7 +90,11 @@ export async function runFenceAgent(deps: AgentDeps, signal: AbortSignal): Promi
   let last: string | undefined;
   for (;;) {
     memory.isBusy = false;
-    const answer = await answerWithin(clock, ROUND_TIMEOUT, signal, (bounded) => poll(memory, deps, bounded));
+    const answer = await answerWithin(clock, ROUND_TIMEOUT, signal, async (bounded) => {
+      let doing: string | undefined;
+      while (doing === undefined) doing = await poll(memory, deps, bounded);
+      return doing;
+    });
     const news = answer.kind === 'failed' ? `cannot watch for fence orders: ${answer.problem}` : answer.value;
     if (news !== last) log[answer.kind === 'failed' ? 'warn' : 'info']({}, news);
     last = news;
@@ -104,8 +109,8 @@ const decoded = (secret: unknown, key: string): string =>
   Buffer.from(textAt(secret, 'data', key) ?? '', 'base64').toString();
 const generationOf = (secret: unknown): number => Number.parseInt(decoded(secret, 'generation'), 10) || 0;
 
-/** @returns what the agent is doing. @throws KubeError, StoreError */
-async function poll(memory: Memory, deps: AgentDeps, signal: AbortSignal): Promise<string> {
+/** @returns what the agent is doing, or undefined if a ping needs another round at once. @throws KubeError, StoreError */
+async function poll(memory: Memory, deps: AgentDeps, signal: AbortSignal): Promise<string | undefined> {
   const [{ clock }, { orders }] = [deps, memory];
   // Their writes to the Secret may come after this read.
   const busy = new Set(orders.keys().filter((label) => orders.get(label)?.running));
@@ -153,28 +158,23 @@ async function poll(memory: Memory, deps: AgentDeps, signal: AbortSignal): Promi
   }
   const running = [...orders.values()].flatMap((one) => one.running ?? []);
   await waitAtMost(clock, BUSY_INTERVAL, Promise.all(running), signal);
-  // The operator signs its current orders again after each ping, so new tokens invalidate only the withdrawn ones.
-  const announced = memory.published?.term === termOf(generation + 1) ? memory.published : undefined;
-  const term = termOf(nonce !== memory.ping || announced ? generation + 1 : generation);
+  const reply = replyToPing(nonce, { ...memory, generation, nextTerm: termOf(generation + 1) });
+  const { echo, generation: next } = reply;
+  const term = termOf(next);
   const results = [...orders.values()].flatMap(({ known }) => known?.result ?? []);
   const isBusy = orders.values().some((one) => one.running || one.known?.result.state === 'Stopping');
-  // Each ping gets a term of its own, so the next one is answered only once this one is stored.
-  const echo = announced ? announced.echo : nonce;
   const report = { term, challenge: `${term}.${memory.nonce}`, echo, results };
   if (!isDeepStrictEqual(report, memory.published)) await mailbox.publish(report, signal);
   [memory.published, memory.isBusy] = [report, isBusy];
-  // An order may have been signed with the old term while it published the new one, and `recover` signs only once.
-  if (nonce !== memory.ping && !announced) return poll(memory, deps, signal);
-  const next = announced ? generation + 1 : generation;
+  if (reply.kind === 'announce') return undefined;
   const open = [...orders].filter(([, one]) => one.isOwed || (one.readIn !== term && !one.isSettled));
   const older = open.map(([label]) => [label, oldestOf(label)] as const).filter(([, count]) => count < next);
   const owed = Object.fromEntries(older);
   const data = { generation: btoa(`${next}`), owed: btoa(JSON.stringify(owed)) };
   if (next !== generationOf(secret) || !isDeepStrictEqual(owed, stored))
     await cluster.mergePatch(SECRETS, AGENT_SECRET, { data }, signal);
-  memory.written = { data };
-  if (announced) memory.ping = echo;
-  return nonce === memory.ping ? `watching ${store.location} for fence orders` : poll(memory, deps, signal);
+  [memory.written, memory.ping] = [{ data }, echo];
+  return nonce === echo ? `watching ${store.location} for fence orders` : undefined;
 }
 
 interface Round extends AgentDeps {

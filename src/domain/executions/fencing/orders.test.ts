@@ -4,7 +4,7 @@ import type { FenceOrder } from '../../../api/fence-agent.ts';
 import { drScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { Placement } from '../../../api/v1alpha1/placement.ts';
 import { mayReplace } from './epochs.ts';
-import { judgeOrder, type OrderFacts, orderOf, placementOf } from './orders.ts';
+import { judgeOrder, type OrderFacts, orderOf, placementOf, replyToPing } from './orders.ts';
 
 const spec = drScenarioSpec.parse({
   source: { region: 'west' },
@@ -103,4 +103,15 @@ test('an order replaces only an earlier fence, and never writes its own twice', 
     }),
     RUNS,
   );
+});
+
+test.each([
+  ['keeps its generation without a new ping', 'a', { term: 't.4', echo: 'a' }, 'store', 4, 'a'],
+  ['announces a generation for a new ping', 'b', { term: 't.4', echo: 'a' }, 'announce', 5, 'b'],
+  ['stores the generation that it has announced', 'b', { term: 't.5', echo: 'b' }, 'store', 5, 'b'],
+  ['does so before it answers a later ping', 'c', { term: 't.5', echo: 'b' }, 'store', 5, 'b'],
+])('the agent %s', (_, nonce, published, kind, generation, echo) => {
+  const reply = replyToPing(nonce, { generation: 4, nextTerm: 't.5', ping: 'a', published });
+
+  expect(reply).toEqual({ kind, generation, echo });
 });

@@ -19,6 +19,26 @@ export type Ping = Readonly<{ at: Tick; earlierEcho: string | undefined }>;
 export const isUnanswered = (ping: Ping | undefined, report: AgentReport | undefined, now: Tick): boolean =>
   ping !== undefined && ping.earlierEcho === report?.echo && between(ping.at, now) >= MAX_AGENT_SILENCE;
 
+interface Tokens {
+  readonly generation: number;
+  readonly nextTerm: string;
+  /** The last ping whose generation is stored. */
+  readonly ping?: string | undefined;
+  readonly published?: Pick<AgentReport, 'term' | 'echo'>;
+}
+
+/**
+ * Each ping gets a generation of its own. The operator then signs its current orders again, so only withdrawn ones lapse.
+ * The agent first `announce`s it, and reads its orders once more before it `store`s it: one may have been signed with
+ * the old term meanwhile, and `recover` signs only once. A later ping waits until then.
+ */
+export function replyToPing(nonce: string | undefined, { generation, nextTerm, ping, published }: Tokens) {
+  const next = generation + 1;
+  if (published?.term === nextTerm) return { kind: 'store', generation: next, echo: published.echo } as const;
+  if (nonce !== ping) return { kind: 'announce', generation: next, echo: nonce } as const;
+  return { kind: 'store', generation, echo: nonce } as const;
+}
+
 /** The bucket is not encrypted, so the order has no transforms and no scripts. */
 export function orderOf(
   scenario: FenceOrder['scenario'],
