@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { shopSpec } from '../../../test/support/dr-scenario/inputs.ts';
 import { memoryCluster } from '../../../test/support/memory-cluster.ts';
 import { anEnded, plan } from '../../../test/support/report/execution.ts';
 import { drExecutionSpec } from '../../api/v1alpha1/dr-execution.ts';
@@ -31,7 +32,7 @@ it.each([
   [false, 'Running', { rehearsal: true }, REFUSED],
   [true, 'Running', { rehearsal: true }, CONTINUED],
   [false, 'Running', {}, CONTINUED],
-  [undefined, 'Running', {}, CONTINUED],
+  [false, 'Running', { rehearsal: true, point: 'another' }, REFUSED],
   [true, 'Running', { restart: true }, REPLACED],
   [false, 'Running', { rehearsal: true, restart: true }, REPLACED],
 ] as const)(
@@ -48,3 +49,15 @@ it.each([
     expect(continuation).toEqual(expected);
   },
 );
+
+it.each([
+  [undefined, true],
+  [{ namespace: 'dr', name: 'shop', spec: shopSpec }, false],
+])('reads the mode of a journal of 0.5.0 from its successor (%#)', async (successor, isRehearsal) => {
+  const { cluster } = memoryCluster('eu-north', {});
+  const open = () => openJournal(cluster, 'antipode-system', { namespace: 'dr', name: 'shop' }, signal);
+  const spec = drExecutionSpec.parse({ scenario: 'shop', kind: 'Failover' });
+  await (await open()).save({ name: 'first', spec, status: {}, successor }, signal);
+
+  expect((await open()).last?.isRehearsal).toBe(isRehearsal);
+});

@@ -25,7 +25,6 @@ const entry = z.object({
   spec: drExecutionSpec,
   status: drExecutionStatus,
   successor: successor.optional().catch(undefined),
-  /** Absent in the journals of earlier releases. */
   isRehearsal: z.boolean().optional(),
 });
 export type JournalEntry = z.infer<typeof entry>;
@@ -106,9 +105,10 @@ export async function markContinued(
 /** A damaged journal counts as missing. The region's fence still shows that a recovery has run. */
 function unpack(packed: string): JournalEntry | undefined {
   try {
-    return entry.safeParse(
-      parseJson(gunzipSync(Buffer.from(packed, 'base64'), { maxOutputLength: 64 * 2 ** 20 }).toString()),
-    ).data;
+    const text = gunzipSync(Buffer.from(packed, 'base64'), { maxOutputLength: 64 * 2 ** 20 }).toString();
+    const { data } = entry.safeParse(parseJson(text));
+    // 0.5.0 marked a rehearsal only by omitting its successor.
+    return data && { ...data, isRehearsal: data.isRehearsal ?? data.successor === undefined };
   } catch (error) {
     if (error instanceof Error && 'code' in error && /^Z_|TOO_LARGE$/.test(String(error.code)))
       return undefined;
@@ -149,12 +149,11 @@ export async function continuationOf(
     if (missing.length > 0) return `${done}, but it no longer has ${firstFew(missing, 3)}. ${RESTART_HINT}`;
     if (isOtherPoint) return `${done}. ${RESTART_HINT}`;
   }
-  if (restart || isOtherPoint) return { last: undefined, wanted: point, replaces: true, notes: [] };
   // The first run has decided whether the source is fenced and replicators are promoted.
-  if (last.isRehearsal === !rehearsal)
+  if (!restart && last.isRehearsal !== rehearsal)
     return `nothing was changed: this cluster has a ${rehearsal ? 'real recovery' : 'rehearsal'} from ${startedAt}, which continues only ${rehearsal ? 'without' : 'with'} --rehearsal. ${RESTART_HINT}`;
-  const notes = [`continues the recovery that started at ${startedAt}`];
-  return { last, wanted: plan.recoveryPoint, notes };
+  if (restart || isOtherPoint) return { last: undefined, wanted: point, replaces: true, notes: [] };
+  return { last, wanted: plan.recoveryPoint, notes: [`continues the recovery that started at ${startedAt}`] };
 }
 
 /** Other kinds, such as Jobs and Pods, come and go while the application runs. */

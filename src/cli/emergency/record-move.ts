@@ -21,8 +21,8 @@ import type { EmergencyDeps } from './run-execution.ts';
 interface Places {
   readonly scenario: ScenarioIdentity;
   readonly target: Cluster;
-  /** Undefined in a rehearsal. */
-  readonly store: Store | undefined;
+  readonly store: Store;
+  readonly isRehearsal: boolean;
   readonly fence: Placement | undefined;
   readonly clock: Clock;
   readonly log: Log;
@@ -34,19 +34,22 @@ const STORE_TIMEOUT = seconds(5);
 export function moveRecorder(
   places: Places,
 ): (execution: JournalEntry, signal: AbortSignal) => Promise<void> {
-  const { scenario, target } = places;
+  const { scenario, target, isRehearsal } = places;
   let written = places.fence;
   let storedEpoch = 0;
   return async (execution, signal) => {
     const reached = emergencyPlacement(execution);
     if (reached === undefined) return;
-    const placement = { ...reached, ...arrivalIn(reached.active.region, [places.fence]) };
-    if (written === undefined || written.state === 'Moving' || written.epoch < placement.epoch) {
+    // An operator that is later connected to this cluster would adopt any other state, and fence production.
+    const state = isRehearsal ? 'Moving' : reached.state;
+    const placement = { ...reached, ...arrivalIn(reached.active.region, [places.fence]), state };
+    const isUnmarked = written?.state === 'Moving' && written.emergency !== true;
+    if (written === undefined || isUnmarked || written.epoch < placement.epoch) {
       const { kind, message } = await unfenceRegion({ cluster: target, scenario }, placement, signal);
       if (kind === 'failed') throw new KubeError('Conflict', message, { cluster: target.name });
       written = placement;
     }
-    if (storedEpoch < placement.epoch) await recordInStore(placement, places, signal);
+    if (!isRehearsal && storedEpoch < placement.epoch) await recordInStore(placement, places, signal);
     storedEpoch = placement.epoch;
   };
 }
@@ -57,7 +60,6 @@ async function recordInStore(
   { scenario, target, store, clock, log }: Places,
   signal: AbortSignal,
 ): Promise<void> {
-  if (store === undefined) return;
   const answer = await answerWithin(clock, STORE_TIMEOUT, signal, async (bounded) => {
     const move = {
       ...recordedMoveOf(placement),

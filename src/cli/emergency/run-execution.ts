@@ -32,7 +32,7 @@ import type { SecretReader } from '../../system/store/secrets.ts';
 import type { Store } from '../../system/store/store.ts';
 import { isReleasedInStore } from './stored-scenarios.ts';
 
-export interface EmergencyDeps extends Pick<ExecutionDeps, 'agentPings'> {
+export interface EmergencyDeps extends Pick<ExecutionDeps, 'agentPings' | 'isRehearsal'> {
   readonly objective: Cluster;
   /** Named after the recovery region. */
   readonly target: Cluster;
@@ -148,6 +148,7 @@ function executionDeps(deps: EmergencyDeps): Omit<ExecutionDeps, 'hooks' | 'life
     store: () => store,
     agentStore: store,
     agentPings: deps.agentPings,
+    isRehearsal: deps.isRehearsal === true,
     isReleased: (label, signal) => isReleasedInStore(label, store, signal),
     announcer: externalDnsPublisher(objective),
     platforms: platformReads(clock),

@@ -14,6 +14,7 @@ import { directoryStore } from '../../../test/support/store/directory-store.ts';
 import { withoutKey } from '../../../test/support/store/keyring.ts';
 import { drExecutionSpec } from '../../api/v1alpha1/dr-execution.ts';
 import { MASS_DELETION_MARKER } from '../../domain/data/points/source-losses.ts';
+import { AGENT_SECRET } from '../../domain/objects/own-names.ts';
 import { systemOutside } from '../../outside/system-outside.ts';
 import { AGENTS } from '../../recovery/fencing/agent-mailbox.ts';
 import { fenceBinding, fencePolicy } from '../../recovery/fencing/policy.ts';
@@ -189,9 +190,28 @@ test.each([
   const successor = isReal ? { ...shop, spec: first.facts.spec } : undefined;
   await first.journal.save({ name: 'first', spec: drExecutionSpec.parse(spec), status, successor }, signal);
 
-  expect(await prepareRecovery(request, options, cli)).toMatchObject({
+  expect(await prepareRecovery(request, { ...options, rehearsal: !isReal }, cli)).toMatchObject({
     sourceCluster: isReal ? 'uid' : undefined,
   });
+});
+
+test('a rehearsal is refused in the cluster of a region', async () => {
+  const home = await mkdtemp(join(tmpdir(), 'antipode-region-'));
+  onTestFinished(() => rm(home, { recursive: true }));
+  await makePoint(withoutKey(directoryStore(home)), 0, 'value', new AbortController().signal);
+  const target = memoryCluster('eu-north', { '': ['Namespace', 'ConfigMap', 'Secret', 'Pod'] });
+  target.put({ apiVersion: 'v1', kind: 'Secret', metadata: AGENT_SECRET, data: { config: btoa('{}') } });
+
+  const { code, stderr } = await run(
+    ['recover', `${shop.namespace}/${shop.name}`, '--store', home, '--filename', 'new.yaml', '--rehearsal'],
+    {
+      answer: 'no',
+      files: fileOf({}),
+      cli: { clock: manualClock(), connect: () => ({ ...target.cluster, close: async () => undefined }) },
+    },
+  );
+
+  expect([code, stderr]).toEqual([1, expect.stringContaining('is a region of an installation')]);
 });
 
 test('the prompt says why the source cannot be ordered to fence itself', async () => {

@@ -73,7 +73,7 @@ export const addRecoverCommand: AddCommand = (program, cli, ended) => {
     .option('-f, --filename <file>', "YAML with the DRScenario (default: the recovery point's own copy)")
     .option('--restart', 'restore again although this cluster has an earlier recovery, such as a rehearsal')
     .option(...ACCEPT_EMPTY)
-    .option('--rehearsal', 'the cluster is a spare one: do not record a move in the store')
+    .option('--rehearsal', 'practise in a spare cluster: fence, promote and record nothing')
     .option(
       '--journal-namespace <name>',
       "namespace in that cluster for the recovery's journal",
@@ -130,7 +130,7 @@ async function recoverScenario(
 
 /** @throws KubeError, StoreError, or the signal's reason */
 async function recover(recovery: Recovery, options: RecoverOptions, cli: CliContext): Promise<Outcome> {
-  const { scenario, source, target, point, journal, last, facts, successor } = recovery;
+  const { scenario, source, target, point, journal, last, facts, successor, isRehearsal } = recovery;
   const { epoch, live, problem: unread } = await earlierMoves(recovery, cli.clock, cli.signal);
   const spec = oriented(facts.spec, facts.recorded);
   const reliesOnRecords = facts.fence === undefined && last === undefined && options.restart !== true;
@@ -190,15 +190,8 @@ async function recover(recovery: Recovery, options: RecoverOptions, cli: CliCont
         }),
         status: {},
       };
-  const isRehearsal = options.rehearsal === true;
-  const recordMove = moveRecorder({
-    scenario,
-    target,
-    store: isRehearsal ? undefined : recovery.store,
-    fence: facts.fence,
-    clock: cli.clock,
-    log: warningsTo(cli),
-  });
+  const log = warningsTo(cli);
+  const recordMove = moveRecorder({ ...recovery, fence: facts.fence, clock: cli.clock, log });
   const save = async (entry: JournalEntry, signal: AbortSignal): Promise<void> => {
     if (entry.status.plan !== undefined) await journal.save({ ...entry, successor, isRehearsal }, signal);
     await recordMove(entry, signal);
@@ -208,10 +201,7 @@ async function recover(recovery: Recovery, options: RecoverOptions, cli: CliCont
   const earlier = isContinued ? undefined : last;
   const objective = localObjective({
     scenario,
-    status: {
-      ...emergencyStatus(facts),
-      inheritedEpoch: epoch,
-    },
+    status: { ...emergencyStatus(facts), inheritedEpoch: epoch },
     lostRegion: spec.source.region,
     isReachable: source !== undefined,
     agent: facts.isSelfFencing ? recovery.sourceCluster : undefined,
@@ -228,7 +218,7 @@ async function recover(recovery: Recovery, options: RecoverOptions, cli: CliCont
     isDone ? () => undefined : cli.stdout,
   );
   try {
-    await runExecution(key, { ...recovery, ...cli, objective, log: warningsTo(cli) }, cli.signal);
+    await runExecution(key, { ...recovery, ...cli, objective, log }, cli.signal);
   } catch (error) {
     failed.abort();
     throw error;
@@ -246,7 +236,10 @@ async function recover(recovery: Recovery, options: RecoverOptions, cli: CliCont
   // The application may have returned to its source since an earlier recovery.
   const placement = emergencyPlacement({ ...execution, status: followed.execution.status });
   const isOrdered = (!isDone || live !== undefined) && (await leaveOrder(recovery, placement, spec, cli));
-  const text = `\n${describeEnd(withoutDnsClaim(followed.execution, spec), 'text')}\n${await nextSteps(spec, { cluster: target, isOrdered }, followed.execution, cli)}`;
+  const next = isRehearsal
+    ? 'This was a rehearsal, so leave DNS as it is. The copy runs until you delete it, or its cluster.\n'
+    : await nextSteps(spec, { cluster: target, isOrdered }, followed.execution, cli);
+  const text = `\n${describeEnd(withoutDnsClaim(followed.execution, spec), 'text')}\n${next}`;
   return phase === 'Succeeded'
     ? done(text)
     : {

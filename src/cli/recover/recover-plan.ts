@@ -1,5 +1,6 @@
 /** Gathers what `antipode recover` needs from the store and the target cluster, and describes it. Changes nothing. */
 
+import { textAt } from '../../api/fields.ts';
 import { type DRScenarioSpec, drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
 import { placement as placementSchema } from '../../api/v1alpha1/placement.ts';
@@ -14,6 +15,7 @@ import { storedCopies } from '../../domain/executions/protection/copies.ts';
 import { describeLossFully, lossOf } from '../../domain/executions/protection/loss.ts';
 import { specRejections } from '../../domain/executions/protection/validate-spec.ts';
 import { unswitchedHostNotes } from '../../domain/graph/dns/unswitched-hosts.ts';
+import { AGENT_SECRET } from '../../domain/objects/own-names.ts';
 import { bucketOf } from '../../domain/objects/point-format/store-url.ts';
 import { replicatorsOf } from '../../domain/records/scenario/replicator-subjects.ts';
 import { oriented, reversedSpec } from '../../domain/records/scenario/reverse-replication.ts';
@@ -23,6 +25,7 @@ import { readOwnerRecord } from '../../replication/points/owner-records.ts';
 import { withConfirmation } from '../../replication/points/ownership-marker.ts';
 import type { ScenarioIdentity, ScenarioName } from '../../replication/scenario.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
+import { SECRETS } from '../../system/kube/resource-types.ts';
 import { announcement, type YesOption } from '../commands/confirm.ts';
 import type { CommonOptions } from '../connection/with-objective.ts';
 import type { CliContext } from '../context.ts';
@@ -55,6 +58,7 @@ export interface RecoverOptions extends ScenarioOptions, CommonOptions, YesOptio
 export interface Recovery
   extends Pick<EmergencyDeps, 'target' | 'source' | 'point' | 'store' | 'place' | 'secrets' | 'agentPings'> {
   readonly scenario: ScenarioIdentity;
+  readonly isRehearsal: boolean;
   /** The kubeconfig context of the target. */
   readonly context: string;
   readonly facts: EmergencyFacts;
@@ -81,6 +85,9 @@ interface Request {
 const REPLACEMENT =
   'replaces an earlier recovery: stops it, overwrites its objects and replaces its PVCs. A PVC that was restored from this same point keeps its current content';
 
+export const REHEARSAL =
+  "this is a rehearsal, so the source keeps running. The copy is NOT isolated: its Pods, CronJobs and hooks can use production's credentials";
+
 /** @returns the recovery, or why it cannot start. @throws KubeError, StoreError */
 export async function prepareRecovery(
   { scenario, opened, cluster }: Request,
@@ -89,6 +96,9 @@ export async function prepareRecovery(
 ): Promise<Recovery | string> {
   const { signal } = cli;
   const { store, secrets, agentPings } = opened;
+  const isRehearsal = options.rehearsal === true;
+  if (isRehearsal && textAt(await cluster.get(SECRETS, AGENT_SECRET, signal), 'data', 'config') !== undefined)
+    return `nothing was changed: context ${cluster.name} is a region of an installation. Rehearse in a spare cluster, or run kubectl dr test`;
   const journal = await openJournal(cluster, options.journalNamespace, scenario, signal);
   const fence = await readFence({ cluster, scenario }, signal);
   const earlier = journal.last && isCurrent(journal.last, fence) ? journal.last : undefined;
@@ -128,21 +138,22 @@ export async function prepareRecovery(
   );
   const owner = await readOwnerRecord(store, scenario, signal);
   const { confirmedAt } = await withConfirmation({ name, digest: point.digest }, store, signal);
-  const leavesSource = options.rehearsal === true || last?.status.phase === 'Succeeded';
-  // In a journal without `isRehearsal`, a finished rehearsal has no successor. Repeating it shows no prompt.
-  const isRehearsal = leavesSource && (options.rehearsal === true || last?.successor === undefined);
+  const leavesSource = isRehearsal || last?.status.phase === 'Succeeded';
   const sourceCluster = isRehearsal ? undefined : await clusterOf(point.manifest, points, store, signal);
   const [found, pinged] = await Promise.all([
-    leavesSource ? 'this is a rehearsal' : findSource(point, options, cli),
+    leavesSource ? undefined : findSource(point, options, cli),
     !leavesSource && sourceCluster !== undefined && pingAgent(opened, sourceCluster, cli),
   ]);
   const isSelfFencing = pinged === true;
   const unordered = typeof pinged === 'string' ? `. Nor can it be ordered to fence itself: ${pinged}` : '';
+  const reached = ({ name: context, server }: Cluster): string =>
+    `${sourceRegion} answers as context ${context} (${server}): the application's Pods there are stopped first. Its last writes are copied, unless you named a point`;
   const unreached = (why: string): string =>
     isSelfFencing
       ? `${sourceRegion} is ordered to fence itself, and its last writes are lost: ${why}. If it is still serving but does not answer through the bucket, both regions will run the application (split-brain risk)`
       : `${sourceRegion} is not fenced: ${why}${unordered}. If it is still serving, both regions will run the application (split-brain risk)`;
   return {
+    isRehearsal,
     sourceCluster,
     source: typeof found === 'string' ? undefined : found,
     scenario: point.manifest.scenario,
@@ -174,9 +185,8 @@ export async function prepareRecovery(
       ...skippedReplicators(written, options).map(
         (one) => `replicator ${one.name} is skipped, because ${one.why}`,
       ),
-      typeof found === 'string'
-        ? unreached(found)
-        : `${sourceRegion} answers as context ${found.name} (${found.server}): the application's Pods there are stopped first. Its last writes are copied, unless you named a point`,
+      ...(isRehearsal ? [REHEARSAL] : []),
+      ...(found === undefined ? [] : [typeof found === 'string' ? unreached(found) : reached(found)]),
     ],
   };
 }

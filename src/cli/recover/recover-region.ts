@@ -15,7 +15,7 @@ import { since } from '../output/durations.ts';
 import { done, type Outcome, problem } from '../output/outcome.ts';
 import { section } from '../output/table.ts';
 import { leftOutText } from '../region/text.ts';
-import type { RecoverOptions } from './recover-plan.ts';
+import { REHEARSAL, type RecoverOptions } from './recover-plan.ts';
 import { type OpenStore, withStore } from './store-options.ts';
 
 export type RegionRecoverOptions = RecoverOptions & StoredSelection;
@@ -73,7 +73,7 @@ export function recoverRegion(
           'mover Pods without an identity of their own receive your credentials for the store',
           ...(options.restart === true ? ['earlier recoveries in that cluster are replaced'] : []),
           options.rehearsal === true
-            ? `${region} is not fenced, because this is a rehearsal`
+            ? REHEARSAL
             : `the applications' Pods in context ${options.sourceContext ?? region} are stopped first, if that is ${region} and answers. Otherwise both regions may run them (split-brain risk)`,
         ],
       ),
@@ -92,7 +92,7 @@ export function recoverRegion(
       prefixed(outcome.text ?? '');
       return outcome.kind === 'done' ? undefined : outcome.message;
     });
-    const text = `${section('Not recovered', failed)}${leftOutText(leftOut.filter(({ isDeleted }) => isDeleted))}\nRecovered ${order.length - failed.length} of ${counted(order.length, 'scenario')}. DNS was not changed: set any records that are listed above.\n`;
+    const text = `${section('Not recovered', failed)}${leftOutText(leftOut.filter(({ isDeleted }) => isDeleted))}\nRecovered ${order.length - failed.length} of ${counted(order.length, 'scenario')}. DNS was not changed${options.rehearsal ? '' : ': set any records that are listed above'}.\n`;
     return failed.length === 0
       ? done(text)
       : { ...problem('the recovery is incomplete: fix the causes, then run the same command again'), text };

@@ -250,7 +250,7 @@ async function conclude(
   signal: AbortSignal,
 ): Promise<Observed> {
   const { world, cache, deps } = pass;
-  const { plan } = world;
+  const [{ plan }, { isRehearsal }] = [world, deps];
   // After a restart, an execution can end without another step that needs the point.
   if (cache.point.read.underWay === undefined) await openIfPrompt(pass, signal);
   // Read the verdict again: a source that failed just before the execution started has been marked Failed by now.
@@ -259,7 +259,7 @@ async function conclude(
   const { notes = [], network = [] } = findings;
   const dataNotes = [...new Set([...notes, ...lifted]), ...(concluded?.warnings ?? [])];
   const claims = pvcDataStates(findings);
-  return { notes: concluded?.notes ?? [], dataNotes, claims, network, source, ...loss };
+  return { notes: concluded?.notes ?? [], dataNotes, claims, network, source, isRehearsal, ...loss };
 }
 
 /** Keeps the journal in memory if its changes can wait for a later write. @returns false if it must be published */

@@ -97,7 +97,7 @@ export function startedStatus(
 
 export type Observed = Pick<
   ReportFacts,
-  'claims' | 'dataNotes' | 'mayLackWrites' | 'network' | 'notes' | 'source'
+  'claims' | 'dataNotes' | 'isRehearsal' | 'mayLackWrites' | 'network' | 'notes' | 'source'
 >;
 
 /**

@@ -58,6 +58,8 @@ export interface ExecutionDeps
   readonly executions: Pick<WorkQueue, 'addAfter'>;
   /** Whether the objective cluster can miss moves. `antipode recover` builds its own from the store and the fence. */
   readonly mayMissMoves: boolean;
+  /** Set by `antipode recover --rehearsal`, whose report must not advise on fences or DNS. */
+  readonly isRehearsal?: boolean;
   /** The image for the isolation probe of a DR test. It must contain Node.js. */
   readonly probeImage: string;
   /** The Secret in the objective cluster with which that image is pulled. */

@@ -90,16 +90,26 @@ async function recoverCutOff(
   return isOk;
 }
 
+async function rehearse(world: World, scenario: Scenario): Promise<boolean> {
+  const { spare } = world;
+  const command = `recover ${keyOf(scenario)} ${storeFlags(world)} --kubeconfig ${spare.name} --rehearsal --restart`;
+  const { isOk, output } = await dr(world, command);
+  const [advice] = /.*(be fenced|been fenced|is fenced|Set these records).*/.exec(output) ?? [];
+  world.judge('acted-unasked', advice && `a rehearsal advises to change production: ${advice}`);
+  const isAdoptable = spare.api
+    .all('ValidatingAdmissionPolicy')
+    .some(({ metadata }) =>
+      /"state":"(Whole|Partial)"/.test(metadata.annotations?.['antipode.dev/placement'] ?? ''),
+    );
+  world.judge('acted-unasked', isAdoptable && 'a rehearsal has left a move that an operator would adopt');
+  return isOk;
+}
+
 export const ADMINISTRATION_ACTIONS: Actions = {
   rehearse: {
     command: 'recover',
     weight: withAgents(0.7),
-    choices: forEachAtHome((world, { scenario }) =>
-      choice('', async () => {
-        const command = `recover ${keyOf(scenario)} ${storeFlags(world)} --kubeconfig ${world.spare.name} --rehearsal --restart`;
-        return succeeds(world, command);
-      }),
-    ),
+    choices: forEachAtHome((world, { scenario }) => choice('', () => rehearse(world, scenario))),
   },
   'recover-cut-off': {
     command: 'recover',

@@ -114,7 +114,7 @@ async function collectReportData(
     record({ notes: await lateCrdNotes(objectsIn(point), target, deps.clock, signal) });
   }
   if (isMove(world.plan)) {
-    const hosts = await describeUnswitchedHosts(point, target, world, signal);
+    const hosts = deps.isRehearsal ? [] : await describeUnswitchedHosts(point, target, world, signal);
     record({ notes: [...hosts, ...(await missingDependencyNotes(point, target, context, signal))] });
   }
   if (!isRestore(world.plan)) return { kind: 'done', message: 'written' };

@@ -30,5 +30,7 @@ export interface ReportFacts {
   readonly passedFences?: readonly MoveSide[];
   /** A database may have discarded acknowledged writes, so no recovery point bounds the loss. */
   readonly mayLackWrites?: boolean | undefined;
+  /** The source stays in production. */
+  readonly isRehearsal?: boolean | undefined;
   readonly network?: readonly NetworkFigure[];
 }

@@ -186,7 +186,7 @@ function untilReady({ steps }: ReportFacts): Millis {
 
 const MAX_LISTED = 20;
 
-function warningsOf({ plan, manifest, source, steps }: ReportFacts): string[] {
+function warningsOf({ plan, manifest, source, steps, isRehearsal }: ReportFacts): string[] {
   const { pointUnproven, damagedPoints, recoveryPoint } = plan;
   const unverified = [...(plan.storeWarnings ?? [])];
   if (pointUnproven !== undefined) unverified.push(pointUnproven);
@@ -195,7 +195,7 @@ function warningsOf({ plan, manifest, source, steps }: ReportFacts): string[] {
       `${recoveryPoint} was restored because newer recovery points are damaged: ${firstFew(damagedPoints, 5)}. Check the store.`,
     );
   if (!isMove(plan)) return unverified;
-  const warnings = [...fenceWarnings(plan, steps, source), ...unverified];
+  const warnings = [...(isRehearsal ? [] : fenceWarnings(plan, steps, source)), ...unverified];
   const unread = `Recovery point ${recoveryPoint} could not be read again, so the objects and volumes omitted from it are not listed here.`;
   if (manifest === undefined) return [...warnings, unread];
   const { warnings: ofPoint = [] } = manifest;
