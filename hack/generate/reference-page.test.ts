@@ -27,12 +27,12 @@ describe('referencePages', () => {
     );
   });
 
-  it('marks required fields and quotes their validation errors', () => {
+  it('marks required fields and states their rules', () => {
     const line = page()
       .split('\n')
       .find((text) => text.startsWith('| `objectives.rpo` *'));
 
-    expect(line).toContain('Validation error: "must be 1s or longer".');
+    expect(line).toContain('Must be 1s or longer.');
   });
 
   it('does not repeat the spec where a status holds a copy of it', () => {

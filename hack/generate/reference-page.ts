@@ -182,7 +182,7 @@ function typeOf(schema: StructuralSchema): string {
 /** A third of the fields have one of these, so the top of the page states them. */
 const COMMON_FORMAT = /^must be a (name of lower-case|duration in whole numbers)/;
 
-/** The field's limits. Validation messages are quoted as errors, because they describe invalid values. */
+/** The field's limits. A validation message is quoted as an error, unless it states the rule itself. */
 function limitsOf(schema: StructuralSchema): readonly string[] {
   const rules = [schema, schema.items].flatMap((node) => node?.['x-kubernetes-validations'] ?? []);
   return [
@@ -192,7 +192,7 @@ function limitsOf(schema: StructuralSchema): readonly string[] {
     ...keysOf(schema),
     ...rules
       .filter(({ message }) => !COMMON_FORMAT.test(message))
-      .map(({ message }) => `Validation error: "${message}".`),
+      .map(({ message }) => (message.startsWith('must ') ? `M${message.slice(1)}.` : `Error: "${message}".`)),
   ];
 }
 
