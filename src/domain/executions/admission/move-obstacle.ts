@@ -48,7 +48,7 @@ function fencingObstacle(status: DRScenarioStatus): Violation | undefined {
     return obstacle('CannotFence', message, true);
   }
   if (closable.status !== 'True') {
-    const summary = 'a region cannot be fenced: see the Closable condition';
+    const summary = 'a region cannot be fenced: a permission is missing';
     return { rule: 'CannotFence', message: `both regions must allow fencing: ${closable.message}`, summary };
   }
   // The move itself clears what a failed first failover has left in the target.

@@ -174,5 +174,5 @@ function withOtherObstacle(
       message: `${region} is unreachable and not fenced (split-brain risk). ${FORMER_REGION_ADVICE}`,
     };
   if (!gates.some((seen) => seen.region === region && seen.closable === false)) return fence;
-  return unfenceable(region, findCondition(conditions, 'Closable')?.message ?? 'see the Closable condition');
+  return unfenceable(region, findCondition(conditions, 'Closable')?.message ?? 'a permission is missing');
 }

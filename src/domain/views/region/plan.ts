@@ -307,7 +307,7 @@ export function groupConsequence(request: GroupRequest, { regions, scenarios, no
     .map(scenarioKeyOf);
   return unfenceable.length === 0
     ? `${state}. If it answers, each application is fenced and captured first. Otherwise ${describeSelfFencing(agentAnswers(source?.status))}`
-    : `${state}. It will NOT be fenced for ${firstFew(unfenceable, 5)} until Antipode has the permission: see their Closable condition. Both regions can then run them (split-brain risk)`;
+    : `${state}. It will NOT be fenced for ${firstFew(unfenceable, 5)} until Antipode has the permission: see kubectl dr status. Both regions can then run them (split-brain risk)`;
 }
 
 /** One sentence for each policy of the region. */
