@@ -41,7 +41,9 @@ export interface Duty {
   isIrreplaceable?(): boolean;
   /** Calls `onLeave` when an application begins to leave the node, because a heartbeat would delay its volume. */
   watch?(onLeave: () => void, signal: AbortSignal): void;
-  /** Asked with each heartbeat while it has no task. */
+  /** A task that watches only its own volume would keep the others from their nodes. */
+  readonly isShared?: boolean;
+  /** Asked with each heartbeat while it has no task, or is shared. */
   isInTheWay?(signal: AbortSignal, node: string | undefined): Promise<boolean>;
   /** @param mayBeWorking the Pod may be running a task, or have a result that nobody has collected */
   remove(mayBeWorking: boolean, signal: AbortSignal): Promise<void>;
@@ -212,6 +214,7 @@ export class WaitingMover implements WaitingPod {
     const isIdle = (): boolean => this.#tasks.size === 0;
     const node = textAt(pod, 'spec', 'nodeName');
     if (!isIdle()) {
+      if (this.#duty.isShared && (await this.#duty.isInTheWay?.(signal, node))) return true;
       // A task may be quiet, but so is a broken connection.
       const now = isSilent ? await this.#read(pod, signal) : pod;
       return now === undefined || podState(now).kind !== 'running';

@@ -182,6 +182,7 @@ function newReader(first: ReadVolume, others: readonly ReadVolume[], access: Mov
         const informer = region.informer(PODS, { ...only, onChange, onList: onChange }, signal);
       }
     },
+    isShared: others.length > 0,
     isInTheWay: async (signal) => {
       const pods = await listOf(region, PODS, { namespace }, signal);
       if (volumes.some((held) => !isBeside(reader, held, podsUsingPvc(held.claim.metadata.name, pods))))
