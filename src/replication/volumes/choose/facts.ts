@@ -7,7 +7,7 @@ import { type KubeObject, objectKey } from '../../../api/object.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { rpoOf } from '../../../domain/base/time.ts';
 import { isCopiedAsBlocks, isRawBlock } from '../../../domain/data/mover/block-copy.ts';
-import { snapshotKey } from '../../../domain/data/mover/repository.ts';
+import { snapshotKey, snapshotsOf } from '../../../domain/data/mover/repository.ts';
 import { notEnabledIn } from '../../../domain/data/mover/settings.ts';
 import { reusedCopy, type UnusedPeriod } from '../../../domain/data/mover/unused-volume.ts';
 import {
@@ -194,13 +194,14 @@ async function withReusedCopy(
   const rpo = rpoOf(spec);
   const reused = period && last && reusedCopy({ claim, source, period, last, point }, rpo, mover.clock.now());
   if (reused?.restic === undefined) return pvc;
-  const { repository, snapshot } = reused.restic;
-  const [{ damage }, hasSnapshot] = await Promise.all([
+  const { repository } = reused.restic;
+  const [{ damage }, ...intact] = await Promise.all([
     readHealth(mover.store, repository, signal),
-    isIntact(mover.store, snapshotKey(repository, snapshot), signal),
+    ...snapshotsOf(reused.restic).map((id) => isIntact(mover.store, snapshotKey(repository, id), signal)),
   ]);
   // Reading the volume also repairs a damaged copy.
-  return damage === undefined && hasSnapshot ? { ...pvc, reused, facts: { ...facts, isUnused: true } } : pvc;
+  if (damage !== undefined || intact.includes(false)) return pvc;
+  return { ...pvc, reused, facts: { ...facts, isUnused: true } };
 }
 
 interface BoundVolume {
