@@ -14,6 +14,7 @@ import { systemClock } from '../../system/clock.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { DatabaseCapture } from './database-capture.ts';
 import { type Database, findDatabases } from './find-databases.ts';
+import type { CopyParts } from './online-backup.ts';
 
 const claim = 'PersistentVolumeClaim/shop/data';
 const folder = mkdtempSync(join(tmpdir(), "antipode it's $(false) "));
@@ -311,4 +312,54 @@ test.each([
   await run.copyLocally({ rpo: minutes(5), hasHooks: false }, new Map(), never);
 
   expect(most).toBe(expected);
+});
+
+test("a lock ends with its own copy, and does not wait for another database's log", async () => {
+  const names = ['ledger', 'journal'];
+  const keys = names.map((name) => `PersistentVolumeClaim/shop/${name}`);
+  const pods = names.map((name) =>
+    anObject('Pod', `shop/${name}`, {
+      spec: {
+        containers: [{ name, image: 'renamed:1', volumeMounts: [{ name, mountPath: folder }] }],
+        volumes: [{ name, persistentVolumeClaim: { claimName: name } }],
+      },
+    }),
+  );
+  const { cluster } = region(pods, async (pod, request, signal) => {
+    if (!request.command.includes(DETECT_SCRIPT)) return container(pod, request, signal);
+    request.onLine?.(`process ${pod}`);
+    return done;
+  });
+  const profiles = [
+    { name: 'ledger', match: { processes: ['ledger'] }, hold: 'held' },
+    { name: 'journal', match: { processes: ['journal'] }, backup: 'echo "last $PATHS/log"; held' },
+  ];
+  const { databases } = await findDatabases(
+    { pods, claims: new Set(keys), spec: { enabled: false, profiles }, cluster, previous: [] },
+    never,
+  );
+  const direct = { stage: 'copies', isAtomic: false, needsNoLock: false, isReadByMover: true } as const;
+  const run = new DatabaseCapture(databases, new Map(keys.map((key) => [key, direct])), {
+    cluster,
+    clock: systemClock,
+  });
+  const restic = { repository: 'a/b', snapshot: '', key: '', bytes: 1, bytesUploaded: 1, fullReadAt: '' };
+  const lockedAfterLog: boolean[] = [];
+  const copy: CopyParts = async (parts) => {
+    if (parts.values().some(({ overlay }) => overlay !== undefined)) {
+      await setTimeout(10);
+      lockedAfterLog.push(keys.some((key) => run.isLocked(key)));
+    }
+    return new Map(parts.keys().map((key) => [key, { ...aCopy('None'), claim: key, restic }]));
+  };
+
+  await run.online.firstPass(keys, [], copy, never);
+  await run.lock('copies', never);
+  expect(keys.map((key) => run.isLocked(key))).toEqual([true, false]);
+  await run.online.lastPass(keys, copy, never);
+  await run.endRound(0);
+
+  expect(lockedAfterLog).toEqual([false]);
+  const volumes = keys.map((key) => run.describe({ ...aCopy('None'), claim: key }));
+  expect(volumes.map(({ consistency }) => consistency)).toEqual(['Application', 'Application']);
 });

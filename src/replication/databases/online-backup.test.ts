@@ -49,6 +49,7 @@ const spec = drScenarioSpec.parse({
     store: { s3: { bucket: 'points', region: 'eu', endpoint: 'https://store.invalid' } },
     volumes: { strategy: 'Mover' },
     databases: { enabled: true },
+    schedule: { maxBandwidth: '1Ki' },
   },
 });
 const creator = { owner: { namespace: 'dr', name: 'shop', uid: 'u' }, store: 'points' };
@@ -60,7 +61,8 @@ const CONSISTENT: PointVolume = { claim: KEY, strategy: 'Mover', reason: '', con
 
 const MARIADB = 'process mariadbd';
 
-type Task = MoverTask['operation'] & { readonly during: readonly string[] };
+type Task = MoverTask['operation'] &
+  Pick<MoverTask, 'bytesPerSecond'> & { readonly during: readonly string[] };
 
 /** A region whose mover Pods end at once. Each task is recorded with the modes of `backup` that were held. */
 async function aRegion({ detected = 'process postgres', failing = '', result = {}, user = pod, local = '' }) {
@@ -69,8 +71,10 @@ async function aRegion({ detected = 'process postgres', failing = '', result = {
   const memory = memoryCluster('eu-west', kinds, (key) => {
     const secret = memory.objects.get(key);
     if (secret?.kind !== 'Secret') return;
-    const { operation } = moverTask.parse(parseJson(textAt(secret, 'stringData', TASK_FILE) ?? ''));
-    const snapshot = String(tasks.push({ ...operation, during: [...held] })).repeat(64);
+    const { operation, bytesPerSecond } = moverTask.parse(
+      parseJson(textAt(secret, 'stringData', TASK_FILE) ?? ''),
+    );
+    const snapshot = String(tasks.push({ ...operation, bytesPerSecond, during: [...held] })).repeat(64);
     const message = JSON.stringify({
       kind: 'BackedUp',
       snapshot,
@@ -180,6 +184,7 @@ test('with a hook, the backup starts after the first pass, so that it has what t
 
   expect(volume).toMatchObject({ consistency: 'Application', restic: { snapshot: '2'.repeat(64) } });
   expect(tasks.map(({ during }) => during)).toEqual([[], ['Log', 'Files'], ['Log']]);
+  expect(tasks.map(({ bytesPerSecond }) => bytesPerSecond)).toEqual([1024, undefined, undefined]);
 });
 
 test.each(['Files', 'Log'])(
@@ -231,6 +236,19 @@ test.each([
 
   const commands = exec.mock.calls.map(([, { command }]) => command);
   expect(commands.find((command) => command.includes('Local'))?.at(-1)).toBe(mebibytes);
+});
+
+test.each([
+  ["an online backup's log", {}, 1024],
+  ['a local copy', LOCAL, 1024],
+  ['a locked database', { ...LOCAL, local: '' }, undefined],
+  ['SQLite, which the mover may lock', { detected: 'file *.db' }, undefined],
+])('the bandwidth is limited unless writes wait for the copy: %s', async (_what, region, limit) => {
+  const { capture, tasks } = await aRegion(region);
+
+  await capture();
+
+  expect(tasks.map(({ bytesPerSecond }) => bytesPerSecond)).toEqual([1024, limit]);
 });
 
 const LARGE = {

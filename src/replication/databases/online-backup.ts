@@ -107,6 +107,12 @@ export class OnlineBackups {
     return this.#bases.has(claim);
   }
 
+  /** Whether a database's writes may wait for a last pass over these PVCs that starts now. */
+  pausesWrites(claims: readonly string[]): boolean {
+    const hasSqlite = claims.some((claim) => this.#wholePart(claim).sqlite !== undefined);
+    return hasSqlite || this.#members.some(({ isLocked, localCopy }) => isLocked && localCopy === undefined);
+  }
+
   /**
    * The pass before hooks, flushes and locks. It copies the data of a backup unless one of those concerns its PVCs.
    * @param hooked the PVCs that the user's hooks may write to
@@ -164,7 +170,7 @@ export class OnlineBackups {
     }
   }
 
-  /** A local copy is read in full, so the locks of other databases end first. */
+  /** The locks end with their own copies, because a log or a local copy may take much longer. */
   async #copyWhole(claims: readonly string[], copy: CopyParts): Promise<Copies> {
     const local = claims.flatMap((claim) =>
       this.#membersOn(claim).flatMap((member) =>
@@ -173,7 +179,6 @@ export class OnlineBackups {
     );
     const others = claims.filter((claim) => !local.some((one) => one.claim === claim));
     const copies = new Map(await copy(this.#wholeParts(others)));
-    if (local.length === 0) return copies;
     for (const member of this.#members)
       if (member.database.claims.every((claim) => others.includes(claim))) member.release();
     const stored = await copy(new Map(local.map(({ claim, from }) => [claim, { from }])));

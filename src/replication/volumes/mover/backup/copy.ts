@@ -27,6 +27,7 @@ import { getOne } from '../../../../system/kube/requests.ts';
 import { inParallel } from '../../../../system/runtime/parallel.ts';
 import { parseBandwidth } from '../../../../system/store/rate-limit.ts';
 import type { CopyParts, OnlinePart } from '../../../databases/online-backup.ts';
+import { hasCaptureHooks } from '../../../hooks/hook-order.ts';
 import { removeVolumeSnapshots } from '../../clean/remove-snapshots.ts';
 import { SNAPSHOT } from '../../kinds.ts';
 import {
@@ -167,19 +168,21 @@ async function copyAll(
   signal: AbortSignal,
 ): Promise<Copies> {
   if (claims.length === 0) return new Map();
-  const { mover, regions, spec } = context;
+  const { mover, regions, spec, online } = context;
   const access = await moverAccess(mover, regions.source, spec.replication.volumes, signal);
   if (typeof access === 'string') return new Map(claims.map((one) => [keyOf(one), access]));
   // Garbage collection follows recovery points, and there are none while every clone is cancelled.
   if (claims.some(({ choice }) => snapshotFor(choice) !== undefined))
     await removeAbandonedClones(access.region, signal);
   const { maxPods } = access.settings;
-  // A frozen or stopped application must not wait for the copies of other scenarios.
+  // A frozen or stopped application, or the space of a log or local copy, must not wait for other scenarios.
   const isUrgent = pass.firstPass !== undefined || regions.isSourceFenced === true;
+  const mayPause = hasCaptureHooks(spec.replication.hooks) || online.pausesWrites(claims.map(keyOf));
+  const isUnlimited = regions.isSourceFenced === true || (isUrgent && mayPause);
   const scenarioLimit = parseBandwidth(spec.replication.schedule.maxBandwidth ?? '');
   const limits = [bandwidthShare(access), scenarioLimit && scenarioLimit / Math.min(claims.length, maxPods)];
   const known = limits.filter((limit) => limit !== undefined);
-  const bytesPerSecond = isUrgent || known.length === 0 ? undefined : Math.min(...known);
+  const bytesPerSecond = isUnlimited || known.length === 0 ? undefined : Math.min(...known);
   // The last copy of a planned move must lose nothing, so it trusts no timestamp.
   const isFullRead =
     regions.isSourceFenced === true && spec.replication.volumes.mover?.fullReadOnMove !== false;
