@@ -75,7 +75,9 @@ async function duringLongCopy() {
   const mover = {
     ...moverWithoutBucket({ clock, log: silent }),
     secrets: async () => key,
-    bucket: { s3: { bucket: 'points', region: 'eu', endpoint: 'https://store.invalid' } },
+    bucket: {
+      s3: { bucket: 'points', region: 'eu', endpoint: 'https://store.invalid', forcePathStyle: true },
+    },
     waiting: createWaitingMovers(clock, process.signal),
   };
   const creator = { owner: { namespace: 'dr', name: 'shop', uid: 'u' }, store: 'points' };
