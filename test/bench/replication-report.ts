@@ -82,7 +82,7 @@ export interface Verdict {
 const MIN_OBJECTS_FOR_TARGETS = 2_000;
 const RESTORE_TIMES_VELERO = 10;
 const RESTORE_SHARE_OF_BARE = 1.2;
-const CAPTURE_SHARE_OF_VELERO = 0.4;
+const CAPTURE_SHARE_OF_VELERO = 0.25;
 const IDLE_MILLIS = 200;
 const IDLE_REQUESTS = 5;
 const MEMORY_MIB = 400;
