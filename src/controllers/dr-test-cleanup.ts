@@ -4,8 +4,6 @@
  */
 
 import type { KubeObject } from '../api/object.ts';
-import { drExecutionKind } from '../api/v1alpha1/dr-execution.ts';
-import { drScenarioKind } from '../api/v1alpha1/dr-scenario.ts';
 import { between, type Millis, millis, seconds, type Tick } from '../domain/base/time.ts';
 import { DR_TEST_LABEL } from '../domain/executions/dr-test/network-policies.ts';
 import { copyKeptUntil } from '../domain/executions/dr-test/timing.ts';
@@ -19,10 +17,10 @@ import type { Cluster, Clusters } from '../system/kube/cluster.ts';
 import { after, done, type Reconcile } from '../system/kube/controller/reconciler.ts';
 import { KubeError } from '../system/kube/errors.ts';
 import { removeOne } from '../system/kube/requests.ts';
+import { EXECUTIONS, SCENARIOS } from '../system/kube/resource-types.ts';
 import type { Deps } from './deps.ts';
 import { scenarioOfStep } from './dr-execution/group/members.ts';
 import { executionsOf, executionView, moveSince } from './executions.ts';
-import { resourceOf } from './resources.ts';
 
 interface DrTestCleanupDeps extends Deps<'cachedObjective' | 'objectiveUid' | 'log' | 'clock'> {
   readonly clusters: Clusters;
@@ -118,7 +116,7 @@ async function fateOf(
 ): Promise<Fate> {
   const owner = drTestOwnerOf(object);
   if (owner === undefined || owner.objective !== objectiveUid) return 'in-use';
-  const execution = await objective.get(resourceOf(drExecutionKind), owner, signal);
+  const execution = await objective.get(EXECUTIONS, owner, signal);
   if (execution?.metadata.uid !== owner.uid) return 'leftover';
   const ended = executionView(execution).find(hasEnded);
   if (ended === undefined) return 'in-use';
@@ -133,7 +131,7 @@ async function fateOf(
     // The application needs the capacity that its copy takes.
     if (moveSince(status, await executionsOf(scenario, cachedObjective, signal)) !== undefined)
       return 'leftover';
-    hasScenario ||= (await cachedObjective.get(resourceOf(drScenarioKind), scenario, signal)) !== undefined;
+    hasScenario ||= (await cachedObjective.get(SCENARIOS, scenario, signal)) !== undefined;
   }
   return hasScenario ? 'kept' : 'leftover';
 }

@@ -12,7 +12,7 @@ import { isPlannedMove, moves } from '../domain/records/journal/plan-kind.ts';
 import type { PointUse } from '../replication/kept-points.ts';
 import type { ScenarioName } from '../replication/scenario.ts';
 import type { Cluster } from '../system/kube/cluster.ts';
-import { resourceOf } from './resources.ts';
+import { EXECUTIONS } from '../system/kube/resource-types.ts';
 
 /** Marks scheduled DR tests. */
 export const SCHEDULED_LABEL = 'antipode.dev/scheduled';
@@ -39,7 +39,7 @@ export async function executionsOf(
 ): Promise<readonly ExecutionView[]> {
   // Without the selector, every scenario would repeatedly read all journals in its namespace.
   const own = { ...(namespace !== '' && { namespace }), fieldSelector: `spec.scenario=${name}` };
-  const { items } = await objective.list(resourceOf(drExecutionKind), own, signal);
+  const { items } = await objective.list(EXECUTIONS, own, signal);
   return items
     .filter((execution) => storedExecution(execution).spec?.scenario === name)
     .flatMap(executionView);

@@ -10,10 +10,7 @@ import {
   RECOVERY_POINT_ANNOTATION,
   scenarioLabel,
 } from '../api/ownership.ts';
-import { drExecutionKind } from '../api/v1alpha1/dr-execution.ts';
-import { drScenarioKind } from '../api/v1alpha1/dr-scenario.ts';
 import type { RegionHealthReason } from '../api/v1alpha1/reasons/region-health.ts';
-import { recoveryPointKind } from '../api/v1alpha1/recovery-point.ts';
 import { storedExecution } from '../api/v1alpha1/stored.ts';
 import { firstFew } from '../domain/base/first-few.ts';
 import { between, minutes, type Tick } from '../domain/base/time.ts';
@@ -45,9 +42,8 @@ import { findAttachedAliases } from '../replication/volumes/persistent-volumes.t
 import type { Cluster, Clusters } from '../system/kube/cluster.ts';
 import { after, done, keyText, type Reconcile } from '../system/kube/controller/reconciler.ts';
 import { listOf } from '../system/kube/requests.ts';
-import { PERSISTENT_VOLUMES } from '../system/kube/resource-types.ts';
+import { EXECUTIONS, PERSISTENT_VOLUMES, RECOVERY_POINTS, SCENARIOS } from '../system/kube/resource-types.ts';
 import type { Deps, Watched } from './deps.ts';
-import { resourceOf } from './resources.ts';
 
 export interface LeftoversDeps extends Deps<'objectiveUid' | 'watched' | 'events' | 'clock' | 'log'> {
   readonly clusters: Clusters;
@@ -181,8 +177,8 @@ async function withoutNeeded(
   }
   if (unneeded.length === 0) return [];
   // The watches may be stale, so only a direct read shows that an owner is absent.
-  const scenarios = await objective.list(resourceOf(drScenarioKind), {}, signal);
-  const executions = await objective.list(resourceOf(drExecutionKind), {}, signal);
+  const scenarios = await objective.list(SCENARIOS, {}, signal);
+  const executions = await objective.list(EXECUTIONS, {}, signal);
   const judge = judgeIn(region.name, {
     scenarios: () => scenarios.items,
     executions: () => executions.items,
@@ -200,10 +196,7 @@ async function isBaseOfPoint(
   const name = object.metadata.annotations?.[RECOVERY_POINT_ANNOTATION];
   const { namespace } = parseScenarioLabel(scenario);
   const options = { ...(namespace !== undefined && { namespace }), fieldSelector: `metadata.name=${name}` };
-  return (
-    name === undefined ||
-    (await objective.list(resourceOf(recoveryPointKind), options, signal)).items.length > 0
-  );
+  return name === undefined || (await objective.list(RECOVERY_POINTS, options, signal)).items.length > 0;
 }
 
 /** dr-test-cleanup.ts comes first, because a kept copy or a rollback may still need the execution's objects. */

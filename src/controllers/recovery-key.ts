@@ -4,8 +4,7 @@
  */
 
 import type { KubeObject } from '../api/object.ts';
-import { drScenarioKind } from '../api/v1alpha1/dr-scenario.ts';
-import { type RecoveryPointStatus, recoveryPointKind } from '../api/v1alpha1/recovery-point.ts';
+import type { RecoveryPointStatus } from '../api/v1alpha1/recovery-point.ts';
 import { storedPoint, storedScenario } from '../api/v1alpha1/stored.ts';
 import { type Clock } from '../domain/base/time.ts';
 import { generateKey, KEY_SECRET, keySecretData } from '../domain/objects/point-format/recovery-key.ts';
@@ -13,11 +12,10 @@ import { MANIFESTS, nameOfKey } from '../replication/points/layout.ts';
 import { readManifest } from '../replication/points/manifest-file.ts';
 import type { Cluster } from '../system/kube/cluster.ts';
 import { createIfAbsent, unlessCode } from '../system/kube/requests.ts';
-import { SECRETS } from '../system/kube/resource-types.ts';
+import { RECOVERY_POINTS, SCENARIOS, SECRETS } from '../system/kube/resource-types.ts';
 import type { KeyringReader, Store } from '../system/store/store.ts';
 import { keyringReader } from '../system/store/stores.ts';
 import type { Deps } from './deps.ts';
-import { resourceOf } from './resources.ts';
 
 /** @param namespace the operator's */
 export const installedKeyring = (
@@ -38,7 +36,7 @@ export async function ensureRecoveryKey(
   signal: AbortSignal,
 ): Promise<string | undefined> {
   if ((await keyring(signal)) !== undefined) return undefined;
-  const { items } = await objective.list(resourceOf(drScenarioKind), {}, signal);
+  const { items } = await objective.list(SCENARIOS, {}, signal);
   const statuses = items.flatMap((one) => storedScenario(one).status ?? []);
   // A listed point may have no RecoveryPoint.
   const listed = statuses.flatMap(({ recoveryPoints = [] }) => recoveryPoints.flatMap(verifiedDigest));
@@ -79,7 +77,7 @@ async function pointsOfOthers(
 /** The operator recorded these digests when it verified the points, so they vouch for them as a signature would. */
 export async function verifiedDigests(objective: Cluster, signal: AbortSignal): Promise<ReadonlySet<string>> {
   // The key may be installed before the operator and its CRDs.
-  const list = objective.list(resourceOf(recoveryPointKind), {}, signal);
+  const list = objective.list(RECOVERY_POINTS, {}, signal);
   const { items } = await unlessCode(list, 'NotFound', { items: [] });
   return new Set(items.flatMap((object) => verifiedDigest(storedPoint(object).status ?? {})));
 }

@@ -11,6 +11,7 @@ import { regionHealthKind } from '../api/v1alpha1/region-health.ts';
 import type { RegionObject } from '../domain/records/scenario/facts.ts';
 import type { Cluster, ResourceType, Urgency } from '../system/kube/cluster.ts';
 import { isKubeError, KubeError } from '../system/kube/errors.ts';
+import { REGIONS } from '../system/kube/resource-types.ts';
 
 /** The resource type of one of our kinds, known without discovery. */
 export function resourceOf(definition: KindDefinition): ResourceType {
@@ -143,7 +144,7 @@ export const isGone = (object: KubeObject): boolean =>
  */
 export async function setFinalizer(
   objective: Cluster,
-  kind: KindDefinition,
+  type: ResourceType,
   object: KubeObject,
   isWanted: boolean,
   signal: AbortSignal,
@@ -153,17 +154,12 @@ export async function setFinalizer(
   const finalizers = isWanted
     ? [...before, FENCING_FINALIZER]
     : before.filter((finalizer) => finalizer !== FENCING_FINALIZER);
-  return objective.mergePatch(
-    resourceOf(kind),
-    object.metadata,
-    { metadata: { resourceVersion, finalizers } },
-    signal,
-  );
+  return objective.mergePatch(type, object.metadata, { metadata: { resourceVersion, finalizers } }, signal);
 }
 
 /** @throws KubeError */
 export async function listRegions(objective: Cluster, signal: AbortSignal): Promise<readonly RegionObject[]> {
-  const { items } = await objective.list(resourceOf(regionHealthKind), {}, signal);
+  const { items } = await objective.list(REGIONS, {}, signal);
   return items.map((one) => ({
     name: one.metadata.name,
     status: parseResource(one, regionHealthKind).status,

@@ -3,7 +3,6 @@
 import type { KubeObject } from '../api/object.ts';
 import { parseScenarioLabel, scenarioLabel } from '../api/ownership.ts';
 import { drExecutionKind } from '../api/v1alpha1/dr-execution.ts';
-import { drScenarioKind } from '../api/v1alpha1/dr-scenario.ts';
 import { parseResource } from '../api/v1alpha1/parse.ts';
 import { storedExecution, storedScenario } from '../api/v1alpha1/stored.ts';
 import { between, type Clock, millis } from '../domain/base/time.ts';
@@ -17,9 +16,9 @@ import type { ScenarioName } from '../replication/scenario.ts';
 import type { Cluster } from '../system/kube/cluster.ts';
 import { type Key, keyText } from '../system/kube/controller/reconciler.ts';
 import type { WorkQueue } from '../system/kube/controller/work-queue.ts';
+import { SCENARIOS } from '../system/kube/resource-types.ts';
 import type { Watched } from './deps.ts';
 import { parsedScenarios } from './region-order.ts';
-import { resourceOf } from './resources.ts';
 
 export interface FenceHolder extends ScenarioName {
   readonly resources: Resources | undefined;
@@ -43,12 +42,11 @@ export async function hasReleasedFences(
   objective: Cluster,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const type = resourceOf(drScenarioKind);
   const { namespace, name } = parseScenarioLabel(label);
   const scenario =
     namespace !== undefined && name !== undefined
-      ? await objective.get(type, { namespace, name }, signal)
-      : findByLabel((await objective.list(type, {}, signal)).items, label);
+      ? await objective.get(SCENARIOS, { namespace, name }, signal)
+      : findByLabel((await objective.list(SCENARIOS, {}, signal)).items, label);
   return scenario === undefined || isTakenOver(scenario);
 }
 

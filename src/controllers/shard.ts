@@ -4,10 +4,6 @@
  */
 
 import type { KubeObject } from '../api/object.ts';
-import { drExecutionKind } from '../api/v1alpha1/dr-execution.ts';
-import { drScenarioKind } from '../api/v1alpha1/dr-scenario.ts';
-import type { KindDefinition } from '../api/v1alpha1/kind-definition.ts';
-import { recoveryPointKind } from '../api/v1alpha1/recovery-point.ts';
 import { storedPoint } from '../api/v1alpha1/stored.ts';
 import {
   homeRegionOf,
@@ -17,6 +13,7 @@ import {
   type Sharding,
   scenarioToFollow,
 } from '../domain/records/scenario/shards.ts';
+import type { ResourceType } from '../system/kube/cluster.ts';
 import {
   type ElectionDeps,
   type Leadership,
@@ -24,10 +21,10 @@ import {
 } from '../system/kube/controller/leader-election.ts';
 import { leaseLock } from '../system/kube/controller/lease-lock.ts';
 import type { Key } from '../system/kube/controller/reconciler.ts';
+import { EXECUTIONS, RECOVERY_POINTS, SCENARIOS } from '../system/kube/resource-types.ts';
 import { onAbort } from '../system/runtime/deadline.ts';
 import type { WriteGuard } from '../system/write-guard.ts';
 import type { Deps } from './deps.ts';
-import { resourceOf } from './resources.ts';
 
 /** Whether another process works on this key. @throws KubeError */
 export type IsForeign = (key: Key, signal: AbortSignal) => Promise<boolean>;
@@ -58,17 +55,16 @@ export function createShard(sharding: Sharding, deps: ShardDeps): Shard {
   const isForeignRegion = (name: string): boolean =>
     regionNamed(name) === undefined ? !isMain : !held.has(name);
   // An object that is too new for the cache must not fall to the main operator.
-  const read = async (kind: KindDefinition, key: Key, signal: AbortSignal): Promise<KubeObject | undefined> =>
-    (await cachedObjective.get(resourceOf(kind), key, signal)) ??
-    objective.get(resourceOf(kind), key, signal);
+  const read = async (type: ResourceType, key: Key, signal: AbortSignal): Promise<KubeObject | undefined> =>
+    (await cachedObjective.get(type, key, signal)) ?? objective.get(type, key, signal);
   const scenario: IsForeign = async (key, signal) => {
-    const object = await read(drScenarioKind, key, signal);
+    const object = await read(SCENARIOS, key, signal);
     return object === undefined ? !isMain : isForeignRegion(homeRegionOf(object));
   };
   const byScenario =
-    (kind: KindDefinition, scenarioOf: (object: KubeObject) => string | undefined): IsForeign =>
+    (type: ResourceType, scenarioOf: (object: KubeObject) => string | undefined): IsForeign =>
     async (key, signal) => {
-      const object = await read(kind, key, signal);
+      const object = await read(type, key, signal);
       const name = object && scenarioOf(object);
       return name ? scenario({ ...key, name }, signal) : object !== undefined && !isMain;
     };
@@ -88,8 +84,8 @@ export function createShard(sharding: Sharding, deps: ShardDeps): Shard {
     isForeign: {
       region: async ({ name }) => isForeignRegion(name),
       scenario,
-      execution: byScenario(drExecutionKind, scenarioToFollow),
-      point: byScenario(recoveryPointKind, (point) => storedPoint(point).spec?.scenario),
+      execution: byScenario(EXECUTIONS, scenarioToFollow),
+      point: byScenario(RECOVERY_POINTS, (point) => storedPoint(point).spec?.scenario),
       shared: async () => !isMain,
     },
     async holdRegions(work, signal) {

@@ -5,19 +5,13 @@
  */
 
 import type { KubeObject } from '../api/object.ts';
-import { drExecutionKind } from '../api/v1alpha1/dr-execution.ts';
 import { ALL_SCENARIOS } from '../api/v1alpha1/dr-execution-group.ts';
-import { drPolicyKind } from '../api/v1alpha1/dr-policy.ts';
-import { drScenarioKind } from '../api/v1alpha1/dr-scenario.ts';
-import type { KindDefinition } from '../api/v1alpha1/kind-definition.ts';
 import { TEST_ANNOTATION } from '../api/v1alpha1/notification-test.ts';
 import { RUNS_IN_ANNOTATION } from '../api/v1alpha1/placement.ts';
-import { recoveryPointKind } from '../api/v1alpha1/recovery-point.ts';
 import { regionHealthKind } from '../api/v1alpha1/region-health.ts';
 import { storedExecution, storedPoint, storedRegion } from '../api/v1alpha1/stored.ts';
 import type { Watched } from '../controllers/deps.ts';
 import { failoverSource } from '../controllers/fence-agent/supervisor.ts';
-import { resourceOf } from '../controllers/resources.ts';
 import { isAutomatic } from '../domain/executions/admission/admit.ts';
 import { priorityOf } from '../domain/executions/failover-queue/snapshot.ts';
 import { agentAnswers } from '../domain/executions/health/region-facts.ts';
@@ -26,10 +20,17 @@ import { isHalfRestored, recaptureStart } from '../domain/records/journal/restor
 import { homeRegionOf } from '../domain/records/scenario/shards.ts';
 import { notificationsOf } from '../domain/views/notify/from-status.ts';
 import { RECORD_LABEL } from '../recovery/dns/external-dns.ts';
-import type { Cluster, Informer } from '../system/kube/cluster.ts';
+import type { Cluster, Informer, ResourceType } from '../system/kube/cluster.ts';
 import { type Key, keyText } from '../system/kube/controller/reconciler.ts';
 import type { WorkQueue } from '../system/kube/controller/work-queue.ts';
-import { SERVICES } from '../system/kube/resource-types.ts';
+import {
+  EXECUTIONS,
+  POLICIES,
+  RECOVERY_POINTS,
+  REGIONS,
+  SCENARIOS,
+  SERVICES,
+} from '../system/kube/resource-types.ts';
 
 export interface Queues {
   readonly regions: WorkQueue;
@@ -92,14 +93,14 @@ export function startTriggers(
     agents.add(keyText(key));
     everyScenario();
   };
-  const scenarioInformer = watch(objective, drScenarioKind, signal, [
+  const scenarioInformer = watch(objective, SCENARIOS, signal, [
     { of: generation, act: scenarioChanged },
     { of: (scenario) => `${runsIn(scenario)} ${homeRegionOf(scenario)}`, act: scenarioChanged },
     notifyReaction,
     { ...notifyReaction, of: generation },
     { ...notifyReaction, of: testRequest },
   ]);
-  const executionInformer = watch(objective, drExecutionKind, signal, [
+  const executionInformer = watch(objective, EXECUTIONS, signal, [
     { of: generationAndEnd, act: (key) => executions.add(keyText(key)) },
     { of: generation, act: executionChanged },
     { of: phase, act: executionChanged },
@@ -112,10 +113,10 @@ export function startTriggers(
     const scenario = object && storedPoint(object).spec?.scenario;
     if (scenario !== undefined) scenarios.add(keyText({ ...key, name: scenario }));
   };
-  const pointInformer = watch(objective, recoveryPointKind, signal, [{ of: userChanges, act: pointChanged }]);
+  const pointInformer = watch(objective, RECOVERY_POINTS, signal, [{ of: userChanges, act: pointChanged }]);
   // Triggers nothing. It lets scenarios read their DNS records from the cache.
   objective.informer(SERVICES, { labelSelector: RECORD_LABEL }, signal);
-  const regionInformer = watch(objective, regionHealthKind, signal, [
+  const regionInformer = watch(objective, REGIONS, signal, [
     { of: generation, act: regionChanged },
     { of: health, act: everyScenario },
     notifyReaction,
@@ -145,7 +146,7 @@ export function startTriggers(
 
 /** Nothing waits for this informer, because the CRD may not be installed. */
 export const triggerPolicies = (objective: Cluster, policies: WorkQueue, signal: AbortSignal): Informer =>
-  watch(objective, drPolicyKind, signal, [{ of: generation, act: (key) => policies.add(keyText(key)) }]);
+  watch(objective, POLICIES, signal, [{ of: generation, act: (key) => policies.add(keyText(key)) }]);
 
 /** The only trigger in observer mode. */
 export const triggerRegions = (objective: Cluster, regions: WorkQueue, signal: AbortSignal): Informer =>
@@ -190,14 +191,14 @@ interface Reaction {
 
 function watch(
   objective: Cluster,
-  kind: KindDefinition,
+  type: ResourceType,
   signal: AbortSignal,
   reactions: readonly Reaction[],
 ): Informer {
   /** The last value of each reaction's `of`, by key. */
   const lastValues = new Map<string, readonly string[]>();
   const informer: Informer = objective.informer(
-    resourceOf(kind),
+    type,
     {
       onChange({ name, namespace }) {
         const key: Key = namespace === undefined ? { name } : { namespace, name };

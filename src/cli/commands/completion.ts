@@ -6,12 +6,8 @@
 
 import { Argument, Command, type Option } from 'commander';
 import type { KubeObject } from '../../api/object.ts';
-import { drExecutionKind } from '../../api/v1alpha1/dr-execution.ts';
-import { drScenarioKind } from '../../api/v1alpha1/dr-scenario.ts';
-import type { KindDefinition } from '../../api/v1alpha1/kind-definition.ts';
-import { recoveryPointKind } from '../../api/v1alpha1/recovery-point.ts';
 import { storedPoint, storedScenario } from '../../api/v1alpha1/stored.ts';
-import { resourceOf } from '../../controllers/resources.ts';
+import { EXECUTIONS, RECOVERY_POINTS, SCENARIOS } from '../../system/kube/resource-types.ts';
 import {
   type AddCommand,
   type CommonOptions,
@@ -36,14 +32,14 @@ interface Candidates {
   readonly isFile?: true;
 }
 
-/** The kind to list for each argument or option name. The help must not load their schemas. */
-const KIND_BY_ARGUMENT = new Map<string, () => KindDefinition>([
-  ['scenario', () => drScenarioKind],
+/** The kind to list for each argument or option name. */
+const KIND_BY_ARGUMENT = new Map([
+  ['scenario', SCENARIOS],
   // Regions are taken from the scenario, because not all users may list RegionHealths.
-  ['region', () => drScenarioKind],
-  ['from', () => drScenarioKind],
-  ['execution', () => drExecutionKind],
-  ['point', () => recoveryPointKind],
+  ['region', SCENARIOS],
+  ['from', SCENARIOS],
+  ['execution', EXECUTIONS],
+  ['point', RECOVERY_POINTS],
 ]);
 
 /** @param words the arguments after the program name; the last one is incomplete */
@@ -111,7 +107,7 @@ async function namesFromCluster(
   words: readonly string[],
   cli: CliContext,
 ): Promise<Candidates> {
-  const kind = KIND_BY_ARGUMENT.get(argumentName)?.();
+  const kind = KIND_BY_ARGUMENT.get(argumentName);
   if (kind === undefined)
     return ['file', 'filename', 'key', 'kubeconfig'].includes(argumentName)
       ? { lines: [], isFile: true }
@@ -121,7 +117,7 @@ async function namesFromCluster(
   let names: readonly string[] = [];
   try {
     await withUncheckedObjective(options.opts<CommonOptions>(), cli, async (objective, namespace) => {
-      const { items } = await objective.list(resourceOf(kind), { namespace }, cli.signal);
+      const { items } = await objective.list(kind, { namespace }, cli.signal);
       names = items.flatMap((object) => namesIn(object, argumentName, words));
       return done('');
     });

@@ -9,7 +9,8 @@ import { hasEnded } from '../../domain/records/journal/ended.ts';
 import { takesDnsApproval } from '../../domain/records/journal/plan-kind.ts';
 import { describeCancellation, tooLateToCancel } from '../../domain/records/journal/rollback.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
-import { EXECUTIONS, executionOf, type ReadExecution } from '../connection/read-overview.ts';
+import { EXECUTIONS } from '../../system/kube/resource-types.ts';
+import { executionOf, type ReadExecution } from '../connection/read-overview.ts';
 import {
   type AddCommand,
   type CommonOptions,

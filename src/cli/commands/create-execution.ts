@@ -1,11 +1,11 @@
 /** Creates a DRExecution so that one failed request or lost response neither fails the command nor starts it twice. */
 import { isDeepStrictEqual } from 'node:util';
 import type { KubeObject } from '../../api/object.ts';
-import { drExecutionKind, drExecutionSpec } from '../../api/v1alpha1/dr-execution.ts';
+import { drExecutionSpec } from '../../api/v1alpha1/dr-execution.ts';
 import { storedExecution } from '../../api/v1alpha1/stored.ts';
-import { resourceOf } from '../../controllers/resources.ts';
 import { isEndPhase } from '../../domain/records/journal/ended.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
+import { EXECUTIONS } from '../../system/kube/resource-types.ts';
 import { outcomeOf } from '../../system/request-outcome.ts';
 
 /** @throws KubeError */
@@ -17,7 +17,7 @@ export async function createExecution(
   const first = await outcomeOf(objective.create(execution, signal), signal);
   if (first.kind === 'done') return;
   if (first.kind !== 'unknown') throw first.error;
-  const found = await objective.get(resourceOf(drExecutionKind), execution.metadata, signal);
+  const found = await objective.get(EXECUTIONS, execution.metadata, signal);
   if (found === undefined || !isSameRun(found, execution)) await objective.create(execution, signal);
 }
 

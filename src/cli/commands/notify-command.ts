@@ -10,11 +10,10 @@ import {
 import { seconds, toRfc3339 } from '../../domain/base/time.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import type { Key } from '../../system/kube/controller/reconciler.ts';
-import { CONFIG_MAPS } from '../../system/kube/resource-types.ts';
+import { CONFIG_MAPS, REGIONS, SCENARIOS } from '../../system/kube/resource-types.ts';
 import { noScenario } from '../connection/find-namespace.ts';
 import { livenessMonitor } from '../connection/liveness.ts';
-import { REGIONS } from '../connection/read-overview.ts';
-import { SCENARIOS, type ScenarioKey } from '../connection/read-scenario.ts';
+import type { ScenarioKey } from '../connection/read-scenario.ts';
 import {
   type AddCommand,
   type AnswerOptions,

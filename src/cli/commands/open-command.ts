@@ -7,8 +7,9 @@ import {
   previewActivation,
 } from '../../domain/views/overview/activation-preview.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
+import { SCENARIOS } from '../../system/kube/resource-types.ts';
 import { noScenario } from '../connection/find-namespace.ts';
-import { readScenario, SCENARIOS, type ScenarioKey } from '../connection/read-scenario.ts';
+import { readScenario, type ScenarioKey } from '../connection/read-scenario.ts';
 import {
   type AddCommand,
   type AnswerOptions,

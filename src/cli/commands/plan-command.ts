@@ -23,7 +23,7 @@ import { oriented } from '../../domain/records/scenario/reverse-replication.ts';
 import { isPvcKey } from '../../recovery/fencing/divergence/leftover-objects.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { ifPermitted } from '../../system/kube/requests.ts';
-import { REGIONS } from '../connection/read-overview.ts';
+import { REGIONS } from '../../system/kube/resource-types.ts';
 import { directionNotes, readScenario, type Scenario } from '../connection/read-scenario.ts';
 import type { TextFormat } from '../connection/with-objective.ts';
 import type { PolicyFile, ScenarioFile } from '../input/scenario-file.ts';

@@ -2,13 +2,11 @@
 
 import { at } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
-import { drPolicyKind } from '../../api/v1alpha1/dr-policy.ts';
 import { type DRScenarioSpec, drScenarioKind, drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { parseResource } from '../../api/v1alpha1/parse.ts';
 import { storedRegion } from '../../api/v1alpha1/stored.ts';
 import { type Gathered, gatherPolicy, type PolicyInputs } from '../../controllers/dr-policy/gather.ts';
 import { parsedScenarios } from '../../controllers/region-order.ts';
-import { resourceOf } from '../../controllers/resources.ts';
 import { alike } from '../../domain/base/alike.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
 import { retentionProblem } from '../../domain/data/points/retention.ts';
@@ -32,10 +30,10 @@ import { confinedCluster } from '../../system/kube/confined-cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { regionNotFound } from '../../system/kube/regions/region-access.ts';
 import { ifPermitted } from '../../system/kube/requests.ts';
+import { POLICIES, REGIONS, SCENARIOS } from '../../system/kube/resource-types.ts';
 import { orRejection } from '../../system/request-outcome.ts';
 import { closing } from '../../system/runtime/disposal.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';
-import { REGIONS } from '../connection/read-overview.ts';
 import type { TextFormat } from '../connection/with-objective.ts';
 import type { PolicyFile } from '../input/scenario-file.ts';
 import { costText } from '../output/cost-text.ts';
@@ -81,7 +79,7 @@ export async function planPolicy(
 ): Promise<Outcome> {
   const { name, namespace = 'default', annotations } = file.object.metadata;
   const key = { namespace, name };
-  const stored = await deps.objective.get(resourceOf(drPolicyKind), key, signal);
+  const stored = await deps.objective.get(POLICIES, key, signal);
   const [present] = parsedPolicies(stored === undefined ? [] : [stored]);
   const validation = await validate(file, deps, signal);
   if (validation.kind === 'problem') return validation;
@@ -90,8 +88,7 @@ export async function planPolicy(
     (what: string) =>
     (message: string): undefined =>
       void notes.push(`${what}: ${message}`);
-  const list = (scope: { namespace?: string }) =>
-    deps.objective.list(resourceOf(drScenarioKind), scope, signal);
+  const list = (scope: { namespace?: string }) => deps.objective.list(SCENARIOS, scope, signal);
   const all = await ifPermitted(() => list({}), skip('scenarios in other namespaces are not considered'));
   const scenarios = parsedScenarios((all ?? (await list({ namespace }))).items);
   const policy = { ...key, spec: file.spec, status: present?.status ?? {} };

@@ -2,10 +2,10 @@
 
 import { parseResource } from '../../api/v1alpha1/parse.ts';
 import { type RecoveryPointStatus, recoveryPointKind } from '../../api/v1alpha1/recovery-point.ts';
-import { resourceOf } from '../../controllers/resources.ts';
 import type { Instant } from '../../domain/base/time.ts';
 import { newestFirst } from '../../domain/data/points/point-order.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
+import { RECOVERY_POINTS } from '../../system/kube/resource-types.ts';
 import { noScenario } from '../connection/find-namespace.ts';
 import { readScenario, type ScenarioKey } from '../connection/read-scenario.ts';
 import {
@@ -59,7 +59,7 @@ async function pointsOf(
   { namespace, name: scenario }: ScenarioKey,
   signal: AbortSignal,
 ): Promise<readonly PointLine[]> {
-  const { items } = await objective.list(resourceOf(recoveryPointKind), { namespace }, signal);
+  const { items } = await objective.list(RECOVERY_POINTS, { namespace }, signal);
   const lines = items.flatMap((object): readonly PointLine[] => {
     const parsed = parseResource(object, recoveryPointKind);
     if (parsed.kind === 'invalid' || parsed.spec.scenario !== scenario) return [];

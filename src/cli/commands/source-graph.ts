@@ -26,10 +26,9 @@ import {
   unavailable,
 } from '../../system/kube/regions/region-access.ts';
 import { endpointOf } from '../../system/kube/regions/region-endpoint.ts';
-import { SECRETS } from '../../system/kube/resource-types.ts';
+import { REGIONS, SECRETS } from '../../system/kube/resource-types.ts';
 import { closing } from '../../system/runtime/disposal.ts';
 import { chooseRegionConnection, type KubeconfigChoice } from '../connection/objective.ts';
-import { REGIONS } from '../connection/read-overview.ts';
 import { readPublishedGraph, type Scenario, type ScenarioKey } from '../connection/read-scenario.ts';
 import { explainFailure } from '../output/outcome.ts';
 import { restoreNotes, type TransformReport, transformReport } from './plan-transforms.ts';

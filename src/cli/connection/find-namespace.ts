@@ -2,15 +2,14 @@
  * Searches the other namespaces when a command has not found its object. A command that only reads continues in the
  * one namespace that has it. A command that writes only names the namespace, because it may be another team's.
  */
-import { drExecutionKind } from '../../api/v1alpha1/dr-execution.ts';
-import { resourceOf } from '../../controllers/resources.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
 import type { Cluster, ResourceType } from '../../system/kube/cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { unlessForbidden } from '../../system/kube/requests.ts';
+import { EXECUTIONS, SCENARIOS } from '../../system/kube/resource-types.ts';
 import { orError } from '../../system/runtime/deadline.ts';
 import { type Missing, type Outcome, type Problem, problem } from '../output/outcome.ts';
-import { SCENARIOS, type ScenarioKey } from './read-scenario.ts';
+import type { ScenarioKey } from './read-scenario.ts';
 
 const noObject = (type: ResourceType, { namespace, name }: ScenarioKey): Problem => ({
   ...problem(`there is no ${type.kind} ${namespace}/${name}`),
@@ -18,7 +17,7 @@ const noObject = (type: ResourceType, { namespace, name }: ScenarioKey): Problem
 });
 
 export const noScenario = (key: ScenarioKey): Problem => noObject(SCENARIOS, key);
-export const noExecution = (key: ScenarioKey): Problem => noObject(resourceOf(drExecutionKind), key);
+export const noExecution = (key: ScenarioKey): Problem => noObject(EXECUTIONS, key);
 
 /** For commands that do not need to read the scenario: if it cannot be read, the operator checks it. */
 export async function isScenarioAbsent(

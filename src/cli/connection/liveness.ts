@@ -11,12 +11,10 @@ import {
 } from '../../domain/executions/liveness/liveness.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
-import { LEASES } from '../../system/kube/resource-types.ts';
+import { LEASES, REGIONS, SCENARIOS } from '../../system/kube/resource-types.ts';
 import { orError } from '../../system/runtime/deadline.ts';
 import type { CliContext } from '../context.ts';
 import { line } from '../output/table.ts';
-import { REGIONS } from './read-overview.ts';
-import { SCENARIOS } from './read-scenario.ts';
 
 /** Ages are displayed in seconds, so a larger skew would be misleading. */
 export const MAX_CLOCK_SKEW = seconds(10);

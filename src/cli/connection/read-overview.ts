@@ -4,8 +4,7 @@ import { drExecutionKind } from '../../api/v1alpha1/dr-execution.ts';
 import { drScenarioKind } from '../../api/v1alpha1/dr-scenario.ts';
 import { isDraft } from '../../api/v1alpha1/draft-name.ts';
 import { type Parsed, parseResource } from '../../api/v1alpha1/parse.ts';
-import { regionHealthKind } from '../../api/v1alpha1/region-health.ts';
-import { listRegions, resourceOf } from '../../controllers/resources.ts';
+import { listRegions } from '../../controllers/resources.ts';
 import { alike } from '../../domain/base/alike.ts';
 import { isEndPhase } from '../../domain/records/journal/ended.ts';
 import { MOVES } from '../../domain/records/journal/plan-kind.ts';
@@ -18,11 +17,8 @@ import type {
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { ifPermitted } from '../../system/kube/requests.ts';
+import { EXECUTIONS, SCENARIOS } from '../../system/kube/resource-types.ts';
 import { orError } from '../../system/runtime/deadline.ts';
-import { SCENARIOS } from './read-scenario.ts';
-
-export const EXECUTIONS = resourceOf(drExecutionKind);
-export const REGIONS = resourceOf(regionHealthKind);
 
 export interface Read<Value> {
   readonly value: Value;

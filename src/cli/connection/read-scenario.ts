@@ -7,18 +7,15 @@ import {
 } from '../../api/v1alpha1/dr-scenario.ts';
 import { GRAPH_KEY, graphConfigMapName } from '../../api/v1alpha1/graph-config-map.ts';
 import { type Parsed, parseResource } from '../../api/v1alpha1/parse.ts';
-import { resourceOf } from '../../controllers/resources.ts';
 import { findCondition } from '../../domain/base/conditions.ts';
 import { type GraphRecord, unpack } from '../../domain/graph/render/record.ts';
 import type { NamespacedName } from '../../domain/records/scenario/replicator-subjects.ts';
 import { reversalOf } from '../../domain/records/scenario/reverse-replication.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
-import { CONFIG_MAPS } from '../../system/kube/resource-types.ts';
+import { CONFIG_MAPS, SCENARIOS } from '../../system/kube/resource-types.ts';
 
 export type Scenario = Parsed<DRScenarioSpec, DRScenarioStatus>;
 export type ScenarioKey = NamespacedName;
-
-export const SCENARIOS = resourceOf(drScenarioKind);
 
 /** @returns undefined when there is no such scenario. @throws KubeError */
 export async function readScenario(

@@ -2,8 +2,6 @@
 import { arrayAt, type Fields, fieldsAt, numberAt, parseJson, pick, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { API_VERSION } from '../../api/v1alpha1/common.ts';
-import { drPolicyKind } from '../../api/v1alpha1/dr-policy.ts';
-import { resourceOf } from '../../controllers/resources.ts';
 import { counted } from '../../domain/base/first-few.ts';
 import { toRfc3339 } from '../../domain/base/time.ts';
 import { operatorNamespaceOf } from '../../domain/executions/liveness/liveness.ts';
@@ -12,14 +10,20 @@ import type { Connection } from '../../system/kube/client/kubeconfig.ts';
 import { objectPath, query, withoutManagedFields } from '../../system/kube/client/wire.ts';
 import type { Cluster, ListOptions, ResourceType } from '../../system/kube/cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
-import { EVENTS, LEASES, PODS } from '../../system/kube/resource-types.ts';
+import {
+  EVENTS,
+  EXECUTIONS,
+  LEASES,
+  PODS,
+  POLICIES,
+  REGIONS,
+  SCENARIOS,
+} from '../../system/kube/resource-types.ts';
 import { orError } from '../../system/runtime/deadline.ts';
 import { closing } from '../../system/runtime/disposal.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';
 import { ANTIPODE_VERSION } from '../../system/version.ts';
 import { connectionOf } from '../commands/source-graph.ts';
-import { EXECUTIONS, REGIONS } from '../connection/read-overview.ts';
-import { SCENARIOS } from '../connection/read-scenario.ts';
 import { restrictedClient } from '../connection/restricted-client.ts';
 import type { CommonOptions } from '../connection/with-objective.ts';
 import type { CliContext } from '../context.ts';
@@ -79,7 +83,7 @@ async function readObjective(
   const regionHealths = (await list(reader, REGIONS, {})) ?? [];
   const operatorNamespace = operatorNamespaceOf(regionHealths, options.operatorNamespace);
   const [policies, scenarios, executions, events, leases, operator, regions] = await Promise.all([
-    visible(resourceOf(drPolicyKind)),
+    visible(POLICIES),
     visible(SCENARIOS),
     visible(EXECUTIONS),
     visible(EVENTS, { fieldSelector: `involvedObject.apiVersion=${API_VERSION}` }),

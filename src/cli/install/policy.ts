@@ -3,14 +3,13 @@
 import { fieldsAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { API_VERSION } from '../../api/v1alpha1/common.ts';
-import { drPolicyKind, drPolicySpec, drPolicyStatus } from '../../api/v1alpha1/dr-policy.ts';
+import { drPolicySpec, drPolicyStatus } from '../../api/v1alpha1/dr-policy.ts';
 import { storedScenario } from '../../api/v1alpha1/stored.ts';
-import { resourceOf } from '../../controllers/resources.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
 import { POLICY_LABEL } from '../../domain/executions/ownership/owners.ts';
 import { listOf } from '../../system/kube/requests.ts';
+import { POLICIES, SCENARIOS } from '../../system/kube/resource-types.ts';
 import { scan, scanText, startingPolicy } from '../commands/scan-command.ts';
-import { SCENARIOS } from '../connection/read-scenario.ts';
 import { yamlOf } from '../output/outcome.ts';
 import type { InstallOptions } from './options.ts';
 import type { Plan } from './plan.ts';
@@ -19,7 +18,6 @@ import { mergeValues } from './values.ts';
 import { classMapping, defaultClasses } from './volume-check.ts';
 import { describe, progress, type Run, waitUntil } from './wait.ts';
 
-const POLICIES = resourceOf(drPolicyKind);
 /** On the policy until `install` has seen it protect the source, so that a repeated command waits again. */
 const AWAITED_ANNOTATION = 'antipode.dev/install-waits';
 

@@ -10,7 +10,7 @@ import { writtenRules } from '../../domain/records/access/grant.ts';
 import { accessProblem } from '../../domain/records/access/spec.ts';
 import { scenarioKeyOf } from '../../domain/records/scenario/facts.ts';
 import { createIfAbsent } from '../../system/kube/requests.ts';
-import { SCENARIOS } from '../connection/read-scenario.ts';
+import { SCENARIOS } from '../../system/kube/resource-types.ts';
 import { markContinued, type Successor } from '../emergency/journal.ts';
 import { policyOf } from './access.ts';
 import type { ActionList } from './actions.ts';

@@ -23,11 +23,11 @@ import {
   PERSISTENT_VOLUMES,
   PODS,
   PVCS,
+  SCENARIOS,
   SECRETS,
   STORAGE_CLASSES,
 } from '../../system/kube/resource-types.ts';
 import { describeError } from '../../system/runtime/log.ts';
-import { SCENARIOS } from '../connection/read-scenario.ts';
 import { type Bucket, changeBucket } from './bucket.ts';
 import { runCheckPod } from './check-pod.ts';
 import { InstallError } from './error.ts';

@@ -27,9 +27,8 @@ import {
   endpointOf,
   type Route,
 } from '../../system/kube/regions/region-endpoint.ts';
-import { CONFIG_MAPS, NODES, SECRETS, SERVICE_ACCOUNTS } from '../../system/kube/resource-types.ts';
+import { CONFIG_MAPS, NODES, REGIONS, SECRETS, SERVICE_ACCOUNTS } from '../../system/kube/resource-types.ts';
 import type { ChosenConnection } from '../connection/objective.ts';
-import { REGIONS } from '../connection/read-overview.ts';
 import type { CliContext } from '../context.ts';
 import type { RegionOptions } from './options.ts';
 import { bundle, chooseRoute, routeOf, routeWarnings } from './route.ts';

@@ -2,9 +2,7 @@
 
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { ALL_SCENARIOS, type GroupSpec, group } from '../../api/v1alpha1/dr-execution-group.ts';
-import { drPolicyKind } from '../../api/v1alpha1/dr-policy.ts';
 import { storedScenario } from '../../api/v1alpha1/stored.ts';
-import { resourceOf } from '../../controllers/resources.ts';
 import { counted } from '../../domain/base/first-few.ts';
 import { type Instant, toRfc3339 } from '../../domain/base/time.ts';
 import { moves } from '../../domain/records/journal/plan-kind.ts';
@@ -26,6 +24,7 @@ import {
 } from '../../domain/views/region/plan.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
+import { POLICIES, SCENARIOS } from '../../system/kube/resource-types.ts';
 import { orError } from '../../system/runtime/deadline.ts';
 import { announcement, promptForName, withYesOption, type YesOption } from '../commands/confirm.ts';
 import { withKeepOptions } from '../commands/execution-commands.ts';
@@ -39,7 +38,6 @@ import {
   start,
 } from '../commands/start-execution.ts';
 import { type Read, readFacts } from '../connection/read-overview.ts';
-import { SCENARIOS } from '../connection/read-scenario.ts';
 import type { AllowedWrites } from '../connection/restricted-client.ts';
 import {
   type AddCommand,
@@ -208,7 +206,7 @@ function withRegion(
             `no scenario or policy${scope === undefined ? '' : ` in the namespace ${scope}`} uses the region ${region}`,
           ),
           missing: {
-            types: [SCENARIOS, resourceOf(drPolicyKind)],
+            types: [SCENARIOS, POLICIES],
             // A policy names its regions in the same fields as a scenario.
             matches: (object) =>
               (['source', 'recovery'] as const).some(
@@ -234,7 +232,7 @@ async function readPolicies(
   signal: AbortSignal,
 ): Promise<Read<readonly PolicyObject[]>> {
   const scope = namespace === undefined ? {} : { namespace };
-  const list = await orError(objective.list(resourceOf(drPolicyKind), scope, signal), KubeError);
+  const list = await orError(objective.list(POLICIES, scope, signal), KubeError);
   // A failover must not depend on them.
   if (list instanceof KubeError)
     return { value: [], notes: [`unprotected namespaces are not shown: ${list.message}`] };

@@ -1,13 +1,13 @@
 /** Reconciles a DRExecution of kind Capture: starts it, which makes its scenario capture, and waits for the point. */
 
-import { recoveryPointKind, recoveryPointSpec } from '../../api/v1alpha1/recovery-point.ts';
+import { recoveryPointSpec } from '../../api/v1alpha1/recovery-point.ts';
 import { storedPoint } from '../../api/v1alpha1/stored.ts';
 import { fromRfc3339, toRfc3339 } from '../../domain/base/time.ts';
 import { refuse, scenarioNotFound } from '../../domain/executions/admission/admit.ts';
 import { captureProgress } from '../../domain/executions/protection/requested-capture.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import type { Next } from '../../system/kube/controller/reconciler.ts';
-import { resourceOf } from '../resources.ts';
+import { RECOVERY_POINTS } from '../../system/kube/resource-types.ts';
 import { refuseExecution } from './admission/begin.ts';
 import type { ExecutionDeps } from './deps.ts';
 import { type Execution, scenarioOf } from './gather.ts';
@@ -53,8 +53,8 @@ async function keep(
   objective: Cluster,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const [type, key] = [resourceOf(recoveryPointKind), { namespace, name: point }];
-  const object = await objective.get(type, key, signal);
+  const key = { namespace, name: point };
+  const object = await objective.get(RECOVERY_POINTS, key, signal);
   if (object === undefined) return false;
   const reasons = storedPoint(object).spec?.keep?.split('; ') ?? [];
   // The marker of a mass deletion must stay last.
@@ -62,7 +62,7 @@ async function keep(
   const { resourceVersion } = object.metadata;
   // An unchanged source gives every request the same point. It stays kept if there is no room for another name.
   if (!reasons.includes(name) && recoveryPointSpec.shape.keep.safeParse(spec.keep).success)
-    await objective.mergePatch(type, key, { metadata: { resourceVersion }, spec }, signal);
+    await objective.mergePatch(RECOVERY_POINTS, key, { metadata: { resourceVersion }, spec }, signal);
   return true;
 }
 

@@ -26,9 +26,10 @@ import { oriented } from '../../domain/records/scenario/reverse-replication.ts';
 import type { ScenarioIdentity } from '../../replication/scenario.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import type { Key } from '../../system/kube/controller/reconciler.ts';
+import { EXECUTIONS, REGIONS, SCENARIOS } from '../../system/kube/resource-types.ts';
 import { RELEASE_SERIES } from '../../system/version.ts';
 import { type ExecutionView, executionsOf, moveSince } from '../executions.ts';
-import { hasFinalizer, isGone, resourceOf } from '../resources.ts';
+import { hasFinalizer, isGone } from '../resources.ts';
 import { messagesOf } from './kinds/messages.ts';
 
 export interface Execution {
@@ -91,7 +92,7 @@ export async function gather(
   signal: AbortSignal,
   readScenario = scenarioOf,
 ): Promise<World> {
-  const object = await objective.get(resourceOf(drExecutionKind), key, signal);
+  const object = await objective.get(EXECUTIONS, key, signal);
   if (object === undefined || isGone(object)) return { kind: 'gone' };
   const parsed = parseResource(object, drExecutionKind);
   const { status } = parsed;
@@ -182,8 +183,7 @@ export async function regionFacts(
   objective: Cluster,
   signal: AbortSignal,
 ): Promise<RegionFacts> {
-  const object =
-    name === undefined ? undefined : await objective.get(resourceOf(regionHealthKind), { name }, signal);
+  const object = name === undefined ? undefined : await objective.get(REGIONS, { name }, signal);
   const parsed = object && parseResource(object, regionHealthKind);
   return parsed?.kind === 'valid' ? regionFactsOf(parsed.status, parsed.spec) : NOT_OBSERVED;
 }
@@ -208,7 +208,7 @@ export async function scenarioOf(
   objective: Cluster,
   signal: AbortSignal,
 ): Promise<FoundScenario | undefined> {
-  const object = await objective.get(resourceOf(drScenarioKind), { namespace, name: spec.scenario }, signal);
+  const object = await objective.get(SCENARIOS, { namespace, name: spec.scenario }, signal);
   if (object === undefined || isGone(object)) return undefined;
   const parsed = parseResource(object, drScenarioKind);
   return {

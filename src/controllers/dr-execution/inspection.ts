@@ -4,7 +4,6 @@
  */
 
 import { type KubeObject, parseRefKey } from '../../api/object.ts';
-import { drExecutionKind } from '../../api/v1alpha1/dr-execution.ts';
 import type { InspectRequest } from '../../api/v1alpha1/dr-execution-control.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { PointStatus } from '../../api/v1alpha1/dr-scenario-points.ts';
@@ -35,7 +34,7 @@ import type { ScenarioIdentity } from '../../replication/scenario.ts';
 import { connector, recoveryKeys } from '../../replication/volumes/mover/access.ts';
 import { after, done, type Key, keyText, type Next } from '../../system/kube/controller/reconciler.ts';
 import { getOne } from '../../system/kube/requests.ts';
-import { resourceOf } from '../resources.ts';
+import { EXECUTIONS } from '../../system/kube/resource-types.ts';
 import { refuseExecution } from './admission/begin.ts';
 import type { ExecutionDeps } from './deps.ts';
 import { type Execution, type FoundScenario, scenarioIdentity, scenarioOf } from './gather.ts';
@@ -270,6 +269,6 @@ export async function expireInspection(
 ): Promise<Next> {
   const remaining = LIFETIME - elapsed(fromRfc3339(finishedAt) ?? clock.now(), clock.now());
   if (remaining > 0) return after(millis(remaining));
-  await objective.remove(resourceOf(drExecutionKind), key, signal);
+  await objective.remove(EXECUTIONS, key, signal);
   return done;
 }

@@ -8,7 +8,6 @@ import {
   drPolicyStatus,
   type RegionCoverage,
 } from '../../api/v1alpha1/dr-policy.ts';
-import { drScenarioKind } from '../../api/v1alpha1/dr-scenario.ts';
 import { parseResource } from '../../api/v1alpha1/parse.ts';
 import type { DRPolicyReason } from '../../api/v1alpha1/reasons/dr-policy.ts';
 import { type ConditionUpdate, withConditions } from '../../domain/base/conditions.ts';
@@ -30,12 +29,13 @@ import type { PolicyObject } from '../../domain/views/region/plan.ts';
 import type { Metrics } from '../../reporting/metrics/metrics.ts';
 import { after, done, keyText, type Reconcile } from '../../system/kube/controller/reconciler.ts';
 import { KubeError } from '../../system/kube/errors.ts';
+import { POLICIES, SCENARIOS } from '../../system/kube/resource-types.ts';
 import { orRejection } from '../../system/request-outcome.ts';
 import { createSlots } from '../../system/runtime/slots.ts';
 import { createBackgroundRead } from '../background-read.ts';
 import type { Deps, Watched } from '../deps.ts';
 import { parsedScenarios } from '../region-order.ts';
-import { listRegions, publishStatus, resourceOf } from '../resources.ts';
+import { listRegions, publishStatus } from '../resources.ts';
 import { queuedToMove } from '../scenario-owners.ts';
 import { type Cause, type GatherDeps, gatherPolicy, type PolicyInputs } from './gather.ts';
 import { currentInventory, heldKeys, type InventoryCache } from './inventory.ts';
@@ -61,7 +61,7 @@ export function drPolicyReconciler(deps: DRPolicyDeps): Reconcile {
   const caches = new Map<string, PolicyCache>();
   const turns = createSlots();
   return async (key, signal) => {
-    const object = await deps.objective.get(resourceOf(drPolicyKind), key, signal);
+    const object = await deps.objective.get(POLICIES, key, signal);
     if (object === undefined || object.metadata.deletionTimestamp !== undefined) {
       caches.delete(keyText(key));
       deps.metrics.policy(keyText(key), undefined);
@@ -107,7 +107,7 @@ async function enforcePolicy(
   signal: AbortSignal,
 ): Promise<Result> {
   const list = async (): Promise<readonly KubeObject[]> =>
-    (await deps.cachedObjective.list(resourceOf(drScenarioKind), {}, signal)).items;
+    (await deps.cachedObjective.list(SCENARIOS, {}, signal)).items;
   const known = parsedScenarios(await list());
   const { source, recovery, following, inSource, inRecovery, problems } = await gatherPolicy(
     { policy, annotations: policy.object.metadata.annotations, scenarios: known, inUse: cache.inUse },

@@ -1,7 +1,7 @@
 /** Finds the namespaces that a policy may generate scenarios from, in both regions. It only reads, so `plan` uses it too. */
 
 import type { ObjectMeta } from '../../api/object.ts';
-import { drPolicyKind, type Following } from '../../api/v1alpha1/dr-policy.ts';
+import type { Following } from '../../api/v1alpha1/dr-policy.ts';
 import type { DRPolicyReason } from '../../api/v1alpha1/reasons/dr-policy.ts';
 import { indexBy } from '../../domain/base/alike.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
@@ -31,11 +31,11 @@ import { type PolicyObject, parsedPolicies } from '../../domain/views/region/pla
 import { FENCE_READ_TIMEOUT } from '../../recovery/fencing/fence.ts';
 import { grantOf } from '../../system/kube/confined-cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
+import { POLICIES } from '../../system/kube/resource-types.ts';
 import { orError } from '../../system/runtime/deadline.ts';
 import type { Deps } from '../deps.ts';
 import { regionFacts } from '../dr-execution/gather.ts';
 import { answerWithin } from '../optional-read.ts';
-import { resourceOf } from '../resources.ts';
 import { type PolicySource, readMoved, readPolicySource } from './read-source.ts';
 
 export type GatherDeps = Deps<'cachedObjective' | 'clusters' | 'clock'>;
@@ -192,7 +192,7 @@ async function claimsIn(
   { cachedObjective, clusters }: GatherDeps,
   signal: AbortSignal,
 ): Promise<(namespace: SourceNamespace) => boolean> {
-  const { items } = await cachedObjective.list(resourceOf(drPolicyKind), {}, signal);
+  const { items } = await cachedObjective.list(POLICIES, {}, signal);
   const local = parsedPolicies(items)
     .filter(({ spec }) => spec.source.region === region)
     .map(({ namespace, name, spec }) => ({ spec, access: clusters.region(region, { namespace, name }) }));

@@ -1,12 +1,12 @@
 /** The first phase of a scenario's reconcile. Every later phase relies on the active region and the owner that it finds. */
 
-import { drScenarioKind } from '../../api/v1alpha1/dr-scenario.ts';
 import type { DRScenarioEventReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
 import { elapsed, fromRfc3339, minutes, seconds } from '../../domain/base/time.ts';
 import { type FencingState, isChanging } from '../../domain/executions/fencing/state.ts';
 import { withUnconfirmedMove } from '../../domain/executions/fencing/unconfirmed-move.ts';
 import { removalCommand } from '../../recovery/fencing/policy.ts';
 import { after, done, type Key, keyText, type Next } from '../../system/kube/controller/reconciler.ts';
+import { SCENARIOS } from '../../system/kube/resource-types.ts';
 import type { Deps } from '../deps.ts';
 import { setFinalizer } from '../resources.ts';
 import { type Context, resetReplication } from './context.ts';
@@ -79,7 +79,7 @@ export async function reconcileFencing(
   const mustLeaveFence = isMoving(view.inputs) || (request !== undefined && lacksAttemptFence(parsed.status));
   if (!hasFences(parsed.status) && !mustLeaveFence) return { kind: 'continue', view };
   // The status is written with the resourceVersion that this patch returns.
-  const patched = await setFinalizer(context.objective, drScenarioKind, object, true, signal);
+  const patched = await setFinalizer(context.objective, SCENARIOS, object, true, signal);
   return { kind: 'continue', view: { ...view, inputs: { ...view.inputs, object: patched } } };
 }
 
@@ -129,7 +129,7 @@ async function finalizeScenario(
       : []),
     `the next scenario for this application takes over the fences. To remove a fence, run in its region: ${removalCommand(scenario)}`,
   ].join('; ');
-  await setFinalizer(deps.objective, drScenarioKind, object, false, signal);
+  await setFinalizer(deps.objective, SCENARIOS, object, false, signal);
   deps.events.record(
     object,
     isUnsettled || fencedRegions.length > 0 ? 'Warning' : 'Normal',

@@ -15,11 +15,12 @@ import { type InstalledStores, locateStore, storeFor } from '../../domain/record
 import { effectiveSpec } from '../../domain/records/scenario/reverse-replication.ts';
 import { listPublishedRecords } from '../../recovery/dns/external-dns.ts';
 import type { Key } from '../../system/kube/controller/reconciler.ts';
+import { REGIONS, SCENARIOS } from '../../system/kube/resource-types.ts';
 import { StoreError } from '../../system/store/store.ts';
 import type { Deps } from '../deps.ts';
 import { type ExecutionView, executionsOf } from '../executions.ts';
 import { type KnownPoints, knownPoints, readPointObjects } from '../recovery-point/known-points.ts';
-import { isGone, resourceOf } from '../resources.ts';
+import { isGone } from '../resources.ts';
 import type { RegionView, ScenarioInputs } from './inputs.ts';
 import { withInheritedLoss } from './points/source-intact-condition.ts';
 
@@ -35,12 +36,12 @@ export async function gather(
   signal: AbortSignal,
 ): Promise<ScenarioInputs | { readonly kind: 'gone' }> {
   const { cachedObjective: objective, objectiveRegion, accessPolicy, stores } = deps;
-  const object = await objective.get(resourceOf(drScenarioKind), key, signal);
+  const object = await objective.get(SCENARIOS, key, signal);
   if (object === undefined || isGone(object)) return { kind: 'gone' };
   const identity = { namespace: key.namespace ?? '', name: key.name };
   const { parsed, storeProblem } = withStore(parseResource(object, drScenarioKind), stores);
   const [regions, executions, points, names, region, keyring] = await Promise.all([
-    objective.list(resourceOf(regionHealthKind), {}, signal),
+    objective.list(REGIONS, {}, signal),
     executionsOf(identity, objective, signal),
     readPointObjects(objective, identity, signal),
     hasDnsRecords(parsed) ? listPublishedRecords(objective, identity, signal) : [],

@@ -8,10 +8,10 @@ import { POINT_FINALIZER, recoveryPointKind } from '../../api/v1alpha1/recovery-
 import { minutes } from '../../domain/base/time.ts';
 import { inStoreOf } from '../../domain/data/points/point-data.ts';
 import { after, done, keyText, type Next, type Reconcile } from '../../system/kube/controller/reconciler.ts';
+import { RECOVERY_POINTS, SCENARIOS } from '../../system/kube/resource-types.ts';
 import { orError } from '../../system/runtime/deadline.ts';
 import { StoreError } from '../../system/store/store.ts';
 import type { Deps } from '../deps.ts';
-import { resourceOf } from '../resources.ts';
 import { publishPointStatus } from './publish-points.ts';
 import { type Point, type RemovalDeps, removePoint } from './remove-point.ts';
 
@@ -24,15 +24,15 @@ const isSettled = (object: KubeObject): boolean =>
 export function recoveryPointReconciler(deps: RemovalDeps & Deps<'cachedObjective'>): Reconcile {
   return async (key, signal) => {
     // A restart queues every point. Those with work to do are read again, because a removal must not use stale data.
-    const cached = await deps.cachedObjective.get(resourceOf(recoveryPointKind), key, signal);
+    const cached = await deps.cachedObjective.get(RECOVERY_POINTS, key, signal);
     if (cached !== undefined && isSettled(cached)) return done;
-    const object = await deps.objective.get(resourceOf(recoveryPointKind), key, signal);
+    const object = await deps.objective.get(RECOVERY_POINTS, key, signal);
     if (object === undefined) return done;
     const parsed = parseResource(object, recoveryPointKind);
     if (parsed.kind === 'invalid') return done;
     const { spec, status } = parsed;
     const scenarioKey = { namespace: key.namespace ?? '', name: spec.scenario };
-    const owner = await deps.objective.get(resourceOf(drScenarioKind), scenarioKey, signal);
+    const owner = await deps.objective.get(SCENARIOS, scenarioKey, signal);
     const scenario = owner && isPresent(owner) ? parseResource(owner, drScenarioKind) : undefined;
     const point = { object, status, keep: spec.keep, scenarioKey, scenario };
     if (object.metadata.deletionTimestamp === undefined) return hold(point, deps, signal);

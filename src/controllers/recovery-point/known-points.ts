@@ -16,7 +16,7 @@ import { newestVerified } from '../../domain/executions/protection/verified-poin
 import type { ScenarioName } from '../../replication/scenario.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { unlessCode, unlessForbidden } from '../../system/kube/requests.ts';
-import { resourceOf } from '../resources.ts';
+import { RECOVERY_POINTS } from '../../system/kube/resource-types.ts';
 
 export interface KnownPoints {
   /** The points that can be recovered from, now or once they are verified. */
@@ -53,7 +53,7 @@ export async function readPointObjects(
     namespace: scenario.namespace,
     labelSelector: `${SCENARIO_LABEL}=${scenarioLabel(scenario)}`,
   };
-  const list = objective.list(resourceOf(recoveryPointKind), options, signal);
+  const list = objective.list(RECOVERY_POINTS, options, signal);
   return (await unlessForbidden(unlessCode(list, 'NotFound', undefined), undefined))?.items;
 }
 

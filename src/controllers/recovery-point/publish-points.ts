@@ -23,10 +23,11 @@ import type { Cluster } from '../../system/kube/cluster.ts';
 import { keyText } from '../../system/kube/controller/reconciler.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { removeExactly, removeFinalizers } from '../../system/kube/requests.ts';
+import { RECOVERY_POINTS } from '../../system/kube/resource-types.ts';
 import { orError } from '../../system/runtime/deadline.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';
 import type { Deps } from '../deps.ts';
-import { publishStatus, resourceOf } from '../resources.ts';
+import { publishStatus } from '../resources.ts';
 import type { KnownPoints, PointObject } from './known-points.ts';
 
 export interface DesiredPoints {
@@ -119,9 +120,8 @@ function needsUpdate(before: RecoveryPointStatus, now: RecoveryPointStatus): boo
 
 /** Deletes only the object. The data is pruned later, or stays in a previous store. @throws KubeError */
 async function drop({ object }: PointObject, objective: Cluster, signal: AbortSignal): Promise<void> {
-  const type = resourceOf(recoveryPointKind);
-  await removeFinalizers(objective, type, object, (one) => one === POINT_FINALIZER, signal);
-  await removeExactly(objective, type, object, signal);
+  await removeFinalizers(objective, RECOVERY_POINTS, object, (one) => one === POINT_FINALIZER, signal);
+  await removeExactly(objective, RECOVERY_POINTS, object, signal);
 }
 
 const UNITS = ['', 'Ki', 'Mi', 'Gi', 'Ti'] as const;

@@ -24,13 +24,12 @@ import type { ScenarioIdentity, ScenarioName } from '../../replication/scenario.
 import type { Cluster, ResourceType } from '../../system/kube/cluster.ts';
 import { after, done, keyText, type Next } from '../../system/kube/controller/reconciler.ts';
 import { ifPermitted, removeFinalizers } from '../../system/kube/requests.ts';
-import { CRDS, NAMESPACES } from '../../system/kube/resource-types.ts';
+import { CRDS, NAMESPACES, RECOVERY_POINTS } from '../../system/kube/resource-types.ts';
 import { orError } from '../../system/runtime/deadline.ts';
 import { StoreError } from '../../system/store/store.ts';
 import { departurePoint } from '../departure-point.ts';
 import type { Deps } from '../deps.ts';
 import { executionsOf, pointsUsedBy } from '../executions.ts';
-import { resourceOf } from '../resources.ts';
 import { type PointObject, readPointObjects } from './known-points.ts';
 import { publishPointStatus } from './publish-points.ts';
 
@@ -188,7 +187,6 @@ async function release(
 ): Promise<Next> {
   events.record(object, 'Normal', reason, message);
   log.info({ scenario: keyText(scenarioKey), point: object.metadata.name, reason }, message);
-  const type = resourceOf(recoveryPointKind);
-  await removeFinalizers(objective, type, object, (one) => one === POINT_FINALIZER, signal);
+  await removeFinalizers(objective, RECOVERY_POINTS, object, (one) => one === POINT_FINALIZER, signal);
   return done;
 }

@@ -16,8 +16,8 @@ import type { ProbeOutcome } from '../../domain/executions/health/probe-history.
 import { type HealthRules, rulesOf } from '../../domain/executions/health/thresholds.ts';
 import type { Cluster, ClusterAccess } from '../../system/kube/cluster.ts';
 import type { Key } from '../../system/kube/controller/reconciler.ts';
+import { REGIONS } from '../../system/kube/resource-types.ts';
 import type { Prober } from '../../system/probes/prober.ts';
-import { resourceOf } from '../resources.ts';
 import { type ControlPlaneCheck, checkControlPlane, NOT_QUERIED, type NodeWatch } from './control-plane.ts';
 import { type PlannedProbe, planProbes } from './probe-plan.ts';
 
@@ -63,7 +63,7 @@ export interface RegionCheckResults {
 
 /** @throws KubeError when the objective cluster cannot be read */
 export async function readSubject(key: Key, objective: Cluster, signal: AbortSignal): Promise<Subject> {
-  const object = await objective.get(resourceOf(regionHealthKind), key, signal, { isUrgent: true });
+  const object = await objective.get(REGIONS, key, signal, { isUrgent: true });
   if (object === undefined || object.metadata.deletionTimestamp !== undefined) return { kind: 'gone' };
   const parsed = parseResource(object, regionHealthKind);
   const { generation, status } = parsed;

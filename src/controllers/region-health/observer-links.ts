@@ -5,7 +5,6 @@
 import { fieldsAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { decodeText } from '../../api/text-file.ts';
-import { regionHealthKind } from '../../api/v1alpha1/region-health.ts';
 import { type ObserverRef, sharedView } from '../../api/v1alpha1/region-health-quorum.ts';
 import type { Clock, Millis } from '../../domain/base/time.ts';
 import type { ObserverReading } from '../../domain/executions/health/eligible-voters.ts';
@@ -13,8 +12,8 @@ import { type Connection, parseKubeconfig } from '../../system/kube/client/kubec
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { KubeError, type KubeErrorCode } from '../../system/kube/errors.ts';
 import { secretReader } from '../../system/kube/requests.ts';
+import { REGIONS } from '../../system/kube/resource-types.ts';
 import { DeadlineExceededError, withinDeadline } from '../../system/runtime/deadline.ts';
-import { resourceOf } from '../resources.ts';
 
 export type ObserverLinks = ReturnType<typeof createObserverLinks>;
 
@@ -47,7 +46,7 @@ export function createObserverLinks(deps: ObserverLinksDeps) {
         const reading = await withinDeadline(deps.clock, timeout, signal, async (bounded) => {
           const client = await clientOf(region, observer, links, deps, bounded);
           if (typeof client === 'string') return none(client);
-          return viewIn(await client.get(resourceOf(regionHealthKind), { name: region }, bounded), region);
+          return viewIn(await client.get(REGIONS, { name: region }, bounded), region);
         }).catch(explain);
         return [observer.name, reading];
       };

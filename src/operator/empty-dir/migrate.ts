@@ -7,12 +7,9 @@
 import { resolve } from 'node:path/posix';
 import { arrayAt, at, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
-import { drScenarioKind } from '../../api/v1alpha1/dr-scenario.ts';
 import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
-import { recoveryPointKind } from '../../api/v1alpha1/recovery-point.ts';
 import { storedPoint, storedScenario, type Unparsed } from '../../api/v1alpha1/stored.ts';
 import { ensureRecoveryKey, installedKeyring } from '../../controllers/recovery-key.ts';
-import { resourceOf } from '../../controllers/resources.ts';
 import { type Clock, type Millis, minutes, seconds } from '../../domain/base/time.ts';
 import type { RecoveryKey } from '../../domain/objects/point-format/recovery-key.ts';
 import {
@@ -30,7 +27,7 @@ import type { Cluster } from '../../system/kube/cluster.ts';
 import { type LeaseLock, leaseLock } from '../../system/kube/controller/lease-lock.ts';
 import { unobservedClient } from '../../system/kube/observers.ts';
 import { listOf, secretReader } from '../../system/kube/requests.ts';
-import { PODS } from '../../system/kube/resource-types.ts';
+import { PODS, RECOVERY_POINTS, SCENARIOS } from '../../system/kube/resource-types.ts';
 import { closing } from '../../system/runtime/disposal.ts';
 import { describeError, type Log } from '../../system/runtime/log.ts';
 import { pollUntil } from '../../system/runtime/poll.ts';
@@ -110,8 +107,8 @@ async function copiesFrom(
 ): Promise<readonly Copy[]> {
   const { namespace, objective, log } = deps;
   const needed = neededPoints(
-    await listOf(objective, resourceOf(drScenarioKind), {}, signal),
-    await listOf(objective, resourceOf(recoveryPointKind), {}, signal),
+    await listOf(objective, SCENARIOS, {}, signal),
+    await listOf(objective, RECOVERY_POINTS, {}, signal),
   );
   const copies: Copy[] = [];
   for (const pod of pods)

@@ -1,4 +1,4 @@
-/** Built-in resource types. They need no discovery request, which matters for a region that has just returned. */
+/** Built-in resource types and Antipode's own. They need no discovery request, which matters for a region that has just returned. */
 import type { ResourceType } from './cluster.ts';
 
 const VERBS = ['get', 'list', 'watch', 'create', 'update', 'patch', 'delete'];
@@ -18,6 +18,14 @@ const clusterScoped = (group: string, kind: string, resource?: string): Resource
   ...namespaced(group, kind, resource),
   namespaced: false,
 });
+
+/** Spelled out, so that naming a kind does not load its schema. */
+const OWN = { group: 'antipode.dev', version: 'v1alpha1' };
+export const EXECUTIONS = { ...namespaced('', 'DRExecution'), ...OWN };
+export const POLICIES = { ...namespaced('', 'DRPolicy', 'drpolicies'), ...OWN };
+export const RECOVERY_POINTS = { ...namespaced('', 'RecoveryPoint'), ...OWN };
+export const REGIONS = { ...clusterScoped('', 'RegionHealth'), ...OWN };
+export const SCENARIOS = { ...namespaced('', 'DRScenario'), ...OWN };
 
 export const CONFIG_MAPS = namespaced('', 'ConfigMap');
 export const EVENTS = namespaced('', 'Event');

@@ -9,16 +9,12 @@ import { join } from 'node:path';
 import type { Lab } from '../../../hack/lab/types.ts';
 import type { KubeObject } from '../../../src/api/object.ts';
 import { API_VERSION } from '../../../src/api/v1alpha1/common.ts';
-import {
-  type DRExecutionStatus,
-  drExecutionKind,
-  drExecutionStatus,
-} from '../../../src/api/v1alpha1/dr-execution.ts';
+import { type DRExecutionStatus, drExecutionStatus } from '../../../src/api/v1alpha1/dr-execution.ts';
 import { drScenarioKind, drScenarioSpec } from '../../../src/api/v1alpha1/dr-scenario.ts';
 import { drExecutionReconciler } from '../../../src/controllers/dr-execution/controller.ts';
 import { type ExecutionDeps, standaloneDeps } from '../../../src/controllers/dr-execution/deps.ts';
 import { createHookRuns } from '../../../src/controllers/dr-execution/running/hook-runs.ts';
-import { publishStatus, resourceOf } from '../../../src/controllers/resources.ts';
+import { publishStatus } from '../../../src/controllers/resources.ts';
 import { platformReads } from '../../../src/controllers/shared-controllers.ts';
 import { seconds } from '../../../src/domain/base/time.ts';
 import { OPEN_TO_ALL } from '../../../src/domain/records/access/grant.ts';
@@ -28,6 +24,7 @@ import { authority } from '../../../src/system/dns/authoritative.ts';
 import { hostResolver } from '../../../src/system/dns/resolver.ts';
 import type { Cluster } from '../../../src/system/kube/cluster.ts';
 import type { Key, Reconcile } from '../../../src/system/kube/controller/reconciler.ts';
+import { EXECUTIONS } from '../../../src/system/kube/resource-types.ts';
 import { NO_REPLICATOR_SERVICES } from '../../support/replicators.ts';
 import { nativeEngine, servicesOf } from '../../support/services.ts';
 import { directoryStore } from '../../support/store/directory-store.ts';
@@ -158,7 +155,7 @@ export async function setUp(
     probeImage: 'antipode',
     lifetime: never,
   };
-  const type = resourceOf(drExecutionKind);
+  const type = EXECUTIONS;
   return {
     source,
     recovery,

@@ -1,17 +1,18 @@
 /** Tests executions on real clusters: success, operator crashes, and conflicts. */
 import { afterEach, beforeAll, expect, test } from 'vitest';
 import type { Lab } from '../../../hack/lab/types.ts';
-import { drExecutionKind, type StepStatus } from '../../../src/api/v1alpha1/dr-execution.ts';
+import type { StepStatus } from '../../../src/api/v1alpha1/dr-execution.ts';
 import { drScenarioKind } from '../../../src/api/v1alpha1/dr-scenario.ts';
 import { drExecutionReconciler } from '../../../src/controllers/dr-execution/controller.ts';
 import { gather } from '../../../src/controllers/dr-execution/gather.ts';
 import { publish } from '../../../src/controllers/dr-execution/status.ts';
-import { publishStatus, resourceOf } from '../../../src/controllers/resources.ts';
+import { publishStatus } from '../../../src/controllers/resources.ts';
 import { findCondition } from '../../../src/domain/base/conditions.ts';
 import { millis, seconds } from '../../../src/domain/base/time.ts';
 import type { Cluster } from '../../../src/system/kube/cluster.ts';
 import { after, done } from '../../../src/system/kube/controller/reconciler.ts';
 import { KubeError } from '../../../src/system/kube/errors.ts';
+import { EXECUTIONS } from '../../../src/system/kube/resource-types.ts';
 import { getLab } from '../lab.ts';
 import { application, PASSWORD } from './application.ts';
 import { type Bench, drive, never, setUp, until } from './bench.ts';
@@ -166,7 +167,7 @@ test('a stale write does not overwrite a newer journal', async () => {
 test('a scenario that has already failed over is not restored again', async () => {
   bench = await setUp(lab, 'again', application);
   const { objective, namespace } = bench;
-  const type = { ...resourceOf(drExecutionKind), resource: 'drscenarios', kind: 'DRScenario' };
+  const type = { ...EXECUTIONS, resource: 'drscenarios', kind: 'DRScenario' };
   const scenario = await objective.get(type, { namespace, name: 'shop' }, never);
   if (scenario === undefined) throw new Error('no scenario');
   const status = { ...(scenario['status'] as object), activeRegion: 'eu-north' };

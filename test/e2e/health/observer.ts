@@ -6,12 +6,10 @@ import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
 import { API_VERSION } from '../../../src/api/v1alpha1/common.ts';
 import {
   type RegionHealthStatus,
-  regionHealthKind,
   regionHealthStatus,
   type Verdict,
 } from '../../../src/api/v1alpha1/region-health.ts';
 import { regionHealthReconciler } from '../../../src/controllers/region-health/controller.ts';
-import { resourceOf } from '../../../src/controllers/resources.ts';
 import { OPEN_TO_ALL } from '../../../src/domain/records/access/grant.ts';
 import { systemClock } from '../../../src/system/clock.ts';
 import { createCluster } from '../../../src/system/kube/client/cluster-client.ts';
@@ -21,6 +19,7 @@ import { runController } from '../../../src/system/kube/controller/controller-lo
 import { createWorkQueue } from '../../../src/system/kube/controller/work-queue.ts';
 import { unobservedClient, unobservedReconciles } from '../../../src/system/kube/observers.ts';
 import { startRegionClusters } from '../../../src/system/kube/regions/region-clusters.ts';
+import { REGIONS } from '../../../src/system/kube/resource-types.ts';
 import { proberFor } from '../../../src/system/probes/prober.ts';
 import { systemNetwork } from '../../../src/system/probes/system-network.ts';
 import { applyCrds } from '../api/kubectl.ts';
@@ -145,7 +144,7 @@ export async function startObserver(lab: Lab): Promise<Observer> {
 }
 
 async function statusOf(objective: Cluster, name: string): Promise<RegionHealthStatus> {
-  const object = await objective.get(resourceOf(regionHealthKind), { name }, never);
+  const object = await objective.get(REGIONS, { name }, never);
   return regionHealthStatus.parse(object?.['status'] ?? {});
 }
 

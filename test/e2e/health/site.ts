@@ -7,8 +7,8 @@ import { type Operator, startOperator } from '../../../hack/harness/operator.ts'
 import { freePort } from '../../../hack/harness/ports.ts';
 import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
 import { API_VERSION } from '../../../src/api/v1alpha1/common.ts';
-import { regionHealthKind, regionHealthStatus } from '../../../src/api/v1alpha1/region-health.ts';
-import { resourceOf } from '../../../src/controllers/resources.ts';
+import { regionHealthStatus } from '../../../src/api/v1alpha1/region-health.ts';
+import { REGIONS } from '../../../src/system/kube/resource-types.ts';
 import { connect } from '../connect.ts';
 import { aNamespace, apply } from '../support/antipode.ts';
 import { createRoute, type Route } from './route.ts';
@@ -73,7 +73,7 @@ export async function siteOn(cluster: LabCluster, lab: Lab, directory: string) {
       putKubeconfig(`observer-${name}`, observer, 'antipode-reader', routes.observers),
     /** The status of the source region. */
     async status() {
-      const region = await client.get(resourceOf(regionHealthKind), { name: lab.source.name }, never);
+      const region = await client.get(REGIONS, { name: lab.source.name }, never);
       return regionHealthStatus.parse(region?.['status']);
     },
     async close(): Promise<void> {

@@ -12,15 +12,10 @@ import { readRows } from '../../../hack/harness/writer.ts';
 import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
 import type { Fields } from '../../../src/api/fields.ts';
 import type { KubeObject } from '../../../src/api/object.ts';
-import {
-  type DRExecutionStatus,
-  drExecutionKind,
-  drExecutionStatus,
-} from '../../../src/api/v1alpha1/dr-execution.ts';
-import { resourceOf } from '../../../src/controllers/resources.ts';
+import { type DRExecutionStatus, drExecutionStatus } from '../../../src/api/v1alpha1/dr-execution.ts';
 import { fenceName } from '../../../src/recovery/fencing/policy.ts';
 import type { Cluster } from '../../../src/system/kube/cluster.ts';
-import { ADMISSION_POLICIES, PODS, PVCS } from '../../../src/system/kube/resource-types.ts';
+import { ADMISSION_POLICIES, EXECUTIONS, PODS, PVCS } from '../../../src/system/kube/resource-types.ts';
 import { connect } from '../connect.ts';
 import { getLab } from '../lab.ts';
 import { type Antipode, aNamespace, apply, aScenario, conditionIn, installOn } from '../support/antipode.ts';
@@ -80,7 +75,7 @@ interface KillOptions {
 
 async function executeWithKills(name: string, spec: Fields, { cancelWhen, sparing }: KillOptions = {}) {
   const key = { ...KEY, name };
-  const type = resourceOf(drExecutionKind);
+  const type = EXECUTIONS;
   const status = async () =>
     drExecutionStatus.parse((await world.objective.get(type, key, signal))?.['status'] ?? {});
   await antipode.operator().kill();

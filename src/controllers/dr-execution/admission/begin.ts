@@ -7,7 +7,6 @@
  * pass starts over. An automatic execution also stays Pending while it is blocked by a transient condition.
  */
 
-import { drExecutionKind } from '../../../api/v1alpha1/dr-execution.ts';
 import { withConditions } from '../../../domain/base/conditions.ts';
 import { firstFew } from '../../../domain/base/first-few.ts';
 import {
@@ -36,6 +35,7 @@ import { reduce } from '../../../domain/records/journal/reducer.ts';
 import { fencesSource } from '../../../domain/records/journal/rollback.ts';
 import { PointDamagedError } from '../../../replication/engine.ts';
 import { after, done, type Next } from '../../../system/kube/controller/reconciler.ts';
+import { EXECUTIONS } from '../../../system/kube/resource-types.ts';
 import { StoreError } from '../../../system/store/store.ts';
 import { storeSpecKey } from '../../../system/store/stores.ts';
 import { RELEASE_SERIES } from '../../../system/version.ts';
@@ -101,7 +101,7 @@ export async function beginExecution(
   if (plan.move !== undefined && !hasFinalizer(execution.object)) {
     await addScenarioFinalizer(execution, objective, signal);
     if (fencesSource(decision.steps)) {
-      await setFinalizer(deps.objective, drExecutionKind, execution.object, true, signal);
+      await setFinalizer(deps.objective, EXECUTIONS, execution.object, true, signal);
       return REQUEUE_NOW;
     }
   }

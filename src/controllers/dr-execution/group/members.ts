@@ -8,7 +8,6 @@ import {
   type StepStatus,
 } from '../../../api/v1alpha1/dr-execution.ts';
 import type { GroupSpec } from '../../../api/v1alpha1/dr-execution-group.ts';
-import { drScenarioKind } from '../../../api/v1alpha1/dr-scenario.ts';
 import { parseResource } from '../../../api/v1alpha1/parse.ts';
 import { minutes } from '../../../domain/base/time.ts';
 import { type Refusal, refuse } from '../../../domain/executions/admission/admit.ts';
@@ -29,15 +28,13 @@ import { DEFAULT_AT_ONCE, isDueFor, knownNamespaces, SLOT_TIME } from '../../../
 import type { ScenarioName } from '../../../replication/scenario.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
 import { createIfAbsent } from '../../../system/kube/requests.ts';
+import { EXECUTIONS, SCENARIOS } from '../../../system/kube/resource-types.ts';
 import { orRejection } from '../../../system/request-outcome.ts';
 import { inParallel } from '../../../system/runtime/parallel.ts';
 import { executionsOf } from '../../executions.ts';
 import { parsedScenarios } from '../../region-order.ts';
-import { resourceOf } from '../../resources.ts';
 import type { ExecutionDeps } from '../deps.ts';
 import { type Execution, gather } from '../gather.ts';
-
-const EXECUTIONS = resourceOf(drExecutionKind);
 
 export interface GroupPass {
   readonly execution: Execution;
@@ -131,7 +128,7 @@ async function hasMovedScenario(
   { execution, group, deps }: GroupPass,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const object = await deps.objective.get(resourceOf(drScenarioKind), scenarioOfStep(step), signal);
+  const object = await deps.objective.get(SCENARIOS, scenarioOfStep(step), signal);
   return parsedScenarios(object === undefined ? [] : [object]).some(
     (scenario) =>
       scenario.status.placement?.execution === step.token &&

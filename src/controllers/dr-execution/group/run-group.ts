@@ -6,7 +6,7 @@
 
 import type { KubeObject } from '../../../api/object.ts';
 import { truncate } from '../../../api/truncate.ts';
-import { drExecutionKind, type StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
+import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import type { GroupSpec } from '../../../api/v1alpha1/dr-execution-group.ts';
 import { storedExecution } from '../../../api/v1alpha1/stored.ts';
 import { firstFew } from '../../../domain/base/first-few.ts';
@@ -24,6 +24,7 @@ import { DEFAULT_AT_ONCE, dueMembers, isQueuedMember } from '../../../domain/vie
 import { removeDrTest } from '../../../recovery/dr-test/remove.ts';
 import { after, done, type Next } from '../../../system/kube/controller/reconciler.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
+import { EXECUTIONS } from '../../../system/kube/resource-types.ts';
 import { orError } from '../../../system/runtime/deadline.ts';
 import { inParallel } from '../../../system/runtime/parallel.ts';
 import { hasFinalizer, setFinalizer } from '../../resources.ts';
@@ -66,7 +67,7 @@ export async function runGroup(
     return keepPending(execution, { ...waiting, retryAfter: seconds(30) }, clock.now(), deps, signal);
   }
   if (!hasFinalizer(execution.object)) {
-    await setFinalizer(deps.objective, drExecutionKind, execution.object, true, signal);
+    await setFinalizer(deps.objective, EXECUTIONS, execution.object, true, signal);
     return after(millis(0));
   }
   const pass = { execution, group, steps, order: region.order(), deps };

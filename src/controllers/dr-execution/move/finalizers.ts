@@ -3,10 +3,9 @@
  * Deleting either object ends the move.
  */
 
-import { drExecutionKind } from '../../../api/v1alpha1/dr-execution.ts';
-import { drScenarioKind } from '../../../api/v1alpha1/dr-scenario.ts';
 import { placementBy } from '../../../domain/executions/fencing/placement.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
+import { EXECUTIONS, SCENARIOS } from '../../../system/kube/resource-types.ts';
 import { setFinalizer } from '../../resources.ts';
 import { type Execution, scenarioOf } from '../gather.ts';
 
@@ -17,7 +16,7 @@ export async function addScenarioFinalizer(
   signal: AbortSignal,
 ): Promise<void> {
   const scenario = await scenarioOf(execution, objective, signal);
-  if (scenario !== undefined) await setFinalizer(objective, drScenarioKind, scenario.object, true, signal);
+  if (scenario !== undefined) await setFinalizer(objective, SCENARIOS, scenario.object, true, signal);
 }
 
 /**
@@ -33,6 +32,6 @@ export async function removeMoveFinalizer(
   const scenario = execution.status.plan && (await scenarioOf(execution, objective, signal));
   const isOwn = scenario !== undefined && scenario.uid === execution.status.plan?.scenarioUid;
   if (isOwn && (scenario.status.placement?.epoch ?? 0) < (placementBy(execution)?.epoch ?? 0)) return false;
-  await setFinalizer(objective, drExecutionKind, execution.object, false, signal);
+  await setFinalizer(objective, EXECUTIONS, execution.object, false, signal);
   return true;
 }

@@ -25,9 +25,9 @@ import { signReport } from '../../../reporting/report/signed-report.ts';
 import type { Cluster, Principal } from '../../../system/kube/cluster.ts';
 import { done, type Reconcile } from '../../../system/kube/controller/reconciler.ts';
 import { isKubeError, KubeError } from '../../../system/kube/errors.ts';
-import { CONFIG_MAPS } from '../../../system/kube/resource-types.ts';
+import { CONFIG_MAPS, EXECUTIONS } from '../../../system/kube/resource-types.ts';
 import { type Store, StoreError } from '../../../system/store/store.ts';
-import { applyConfigMap, ownerReference, publishStatus, resourceOf } from '../../resources.ts';
+import { applyConfigMap, ownerReference, publishStatus } from '../../resources.ts';
 import { hasReportedRun } from '../admission/earlier-run.ts';
 import { type Execution, scenarioOf } from '../gather.ts';
 import { reportSpecOf } from '../group/group-status.ts';
@@ -45,7 +45,7 @@ export interface EvidenceDeps extends ReportKeyDeps {
 
 export function evidenceReconciler(deps: EvidenceDeps): Reconcile {
   return async (key, signal) => {
-    const object = await deps.objective.get(resourceOf(drExecutionKind), key, signal);
+    const object = await deps.objective.get(EXECUTIONS, key, signal);
     if (object === undefined) return done;
     const parsed = parseResource(object, drExecutionKind);
     const { status } = parsed;

@@ -7,7 +7,6 @@
 import { textAt } from '../../../api/fields.ts';
 import { controllerOf, type KubeObject, objectKey, parseRefKey } from '../../../api/object.ts';
 import { COPY_LABEL } from '../../../api/ownership.ts';
-import { drExecutionKind } from '../../../api/v1alpha1/dr-execution.ts';
 import { counted, firstFew } from '../../../domain/base/first-few.ts';
 import { CLUSTER_LABEL } from '../../../domain/data/cloudnative-pg/cluster.ts';
 import { handOverWarnings } from '../../../domain/data/mover/fill-journal.ts';
@@ -59,9 +58,14 @@ import { boundTo } from '../../../replication/volumes/place/pre-bind.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { keyText } from '../../../system/kube/controller/reconciler.ts';
 import { listIn, listOf, patchOne } from '../../../system/kube/requests.ts';
-import { PERSISTENT_VOLUMES, PODS, PVCS, STATEFUL_SETS } from '../../../system/kube/resource-types.ts';
+import {
+  EXECUTIONS,
+  PERSISTENT_VOLUMES,
+  PODS,
+  PVCS,
+  STATEFUL_SETS,
+} from '../../../system/kube/resource-types.ts';
 import { executionView } from '../../executions.ts';
-import { resourceOf } from '../../resources.ts';
 import { inRegion, type RestoreContext } from './in-region.ts';
 import { checkSwap } from './restore-preflight.ts';
 import { finishAll, prepareAll, startContext, warnUnfinished, withUnfinished } from './startup.ts';
@@ -287,7 +291,7 @@ async function putBackRequest(
   const operation = { id: idOf(context), path };
   const { snapshot, overlay } = restic;
   if (undo === undefined) return { ...request, operation: { ...operation, source: { snapshot, overlay } } };
-  const object = await deps.objective.get(resourceOf(drExecutionKind), { namespace, name: undo }, signal);
+  const object = await deps.objective.get(EXECUTIONS, { namespace, name: undo }, signal);
   const [earlier] = object === undefined ? [] : executionView(object);
   if (earlier === undefined || !mayUndo(spec, objectKey(claim), earlier))
     return `spec.undo must name a DRExecution of ${spec.scenario} that has put ${path} back into this PVC`;

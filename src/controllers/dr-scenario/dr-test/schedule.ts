@@ -24,8 +24,8 @@ import { provenAtIn } from '../../../domain/executions/dr-test/tested-region.ts'
 import type { DrTestFacts } from '../../../reporting/metrics/state-metrics.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { createIfAbsent } from '../../../system/kube/requests.ts';
+import { EXECUTIONS } from '../../../system/kube/resource-types.ts';
 import { SCHEDULED_LABEL } from '../../executions.ts';
-import { resourceOf } from '../../resources.ts';
 import type { Decision } from '../decide.ts';
 import { lacksRecoveryCluster, outageOf, type ScenarioInputs } from '../inputs.ts';
 
@@ -104,5 +104,5 @@ export async function startDueTest(
   const execution = { apiVersion: API_VERSION, kind: drExecutionKind.kind, metadata, spec: due.spec };
   await createIfAbsent(execution, objective, signal);
   for (const name of outdatedTests(inputs.executions))
-    await objective.remove(resourceOf(drExecutionKind), { namespace, name }, signal);
+    await objective.remove(EXECUTIONS, { namespace, name }, signal);
 }

@@ -1,6 +1,5 @@
 /** The background job that checks and repairs a scenario's fences while a move runs, and the fence reconciler rests. */
 
-import { drExecutionKind } from '../../../api/v1alpha1/dr-execution.ts';
 import { type Millis, seconds } from '../../../domain/base/time.ts';
 import { type HeldFence, heldFences } from '../../../domain/executions/fencing/held-fences.ts';
 import { type FencingState, inProgress } from '../../../domain/executions/fencing/state.ts';
@@ -16,11 +15,11 @@ import type { FollowFences } from '../../../recovery/fencing/fence-watch.ts';
 import { fenceName } from '../../../recovery/fencing/policy.ts';
 import { livePods } from '../../../recovery/fencing/stop-pods.ts';
 import { after, type Key, keyText } from '../../../system/kube/controller/reconciler.ts';
+import { EXECUTIONS } from '../../../system/kube/resource-types.ts';
 import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
 import type { Deps } from '../../deps.ts';
 import { executionsOf } from '../../executions.ts';
 import { answerWithin } from '../../optional-read.ts';
-import { resourceOf } from '../../resources.ts';
 import { withSpared } from '../../shared-controllers.ts';
 import type { FencingRequest } from './request.ts';
 
@@ -67,8 +66,7 @@ export function createFenceGuard(deps: GuardDeps): BackgroundJobs<GuardRequest, 
         placeIn(held.side.region).map(async (place) => {
           const patch = passedFencePatch(held.side.region === from?.region ? 'from' : 'to');
           const id = { namespace: scenario.namespace, name: execution };
-          const record = (bounded: AbortSignal) =>
-            objective.mergePatch(resourceOf(drExecutionKind), id, patch, bounded);
+          const record = (bounded: AbortSignal) => objective.mergePatch(EXECUTIONS, id, patch, bounded);
           // The steps report a region that does not answer.
           const answer = await answerWithin(clock, CHECK_TIMEOUT, signal, (bounded) =>
             repair(held, { place, spec: request.spec, deps }, record, bounded),

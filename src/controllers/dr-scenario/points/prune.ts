@@ -5,7 +5,7 @@
  */
 import { isPresent } from '../../../api/object.ts';
 import { POINTS_GONE_ANNOTATION } from '../../../api/ownership.ts';
-import { type DRScenarioSpec, drScenarioKind, drScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
+import { type DRScenarioSpec, drScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { PointStatus } from '../../../api/v1alpha1/dr-scenario-points.ts';
 import { storedPoint, storedScenario } from '../../../api/v1alpha1/stored.ts';
 import {
@@ -22,11 +22,11 @@ import type { PointUse } from '../../../replication/kept-points.ts';
 import type { ScenarioIdentity } from '../../../replication/scenario.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
+import { SCENARIOS } from '../../../system/kube/resource-types.ts';
 import { StoreError } from '../../../system/store/store.ts';
 import { departurePoint } from '../../departure-point.ts';
 import { executionsOf, pointsUsedBy } from '../../executions.ts';
 import { readPointObjects } from '../../recovery-point/known-points.ts';
-import { resourceOf } from '../../resources.ts';
 import type { PointInStore, StoreContents } from '../capture/outcome.ts';
 import type { ScenarioInputs } from '../inputs.ts';
 
@@ -116,7 +116,7 @@ async function pointUse(
   const { name, namespace = '', uid } = object.metadata;
   const key = { namespace, name };
   // Read the available points first: an execution created after this read chooses from the same or a later list.
-  const scenario = await objective.get(resourceOf(drScenarioKind), key, signal);
+  const scenario = await objective.get(SCENARIOS, key, signal);
   if (scenario === undefined || scenario.metadata.uid !== uid)
     return { inUse: new Map(), offered: new Set(), undecided: 'the scenario, which was deleted' };
   const objects = (await readPointObjects(objective, key, signal)) ?? [];

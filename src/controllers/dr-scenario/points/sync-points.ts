@@ -1,7 +1,6 @@
 /** Updates a scenario's RecoveryPoint objects to match the status that is about to be published. */
 
 import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
-import { recoveryPointKind } from '../../../api/v1alpha1/recovery-point.ts';
 import type { Instant } from '../../../domain/base/time.ts';
 import { keptPoints } from '../../../domain/data/points/last-good-data.ts';
 import {
@@ -11,9 +10,9 @@ import {
 } from '../../../domain/data/points/source-losses.ts';
 import { massDeletionMarker } from '../../../domain/objects/point-format/stored-text.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
+import { RECOVERY_POINTS } from '../../../system/kube/resource-types.ts';
 import { orError } from '../../../system/runtime/deadline.ts';
 import { type PublishDeps, publishPoints } from '../../recovery-point/publish-points.ts';
-import { resourceOf } from '../../resources.ts';
 import type { Findings, StatusFacts } from '../feature.ts';
 import { identityOf, type ScenarioInputs } from '../inputs.ts';
 import { pointsAfter } from './points-after.ts';
@@ -72,12 +71,7 @@ async function syncMassDeletionMarker(
 ): Promise<DRScenarioStatus['vanished']> {
   const { namespace = '' } = object.metadata;
   const setKeep = async (name: string, keep: string | null): Promise<boolean> => {
-    const patched = objective.mergePatch(
-      resourceOf(recoveryPointKind),
-      { namespace, name },
-      { spec: { keep } },
-      signal,
-    );
+    const patched = objective.mergePatch(RECOVERY_POINTS, { namespace, name }, { spec: { keep } }, signal);
     const result = await orError(patched, KubeError, signal);
     if (!(result instanceof KubeError)) return true;
     log.warn({ point: `${namespace}/${name}`, error: result.message }, 'cannot write a RecoveryPoint');

@@ -1,7 +1,7 @@
 import { globSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 
-const WITHOUT_DATA = 'PODS|JOBS|POD_TEMPLATES|CONFIG_MAPS|resourceOf\\(drExecutionKind\\)';
+const WITHOUT_DATA = 'PODS|JOBS|POD_TEMPLATES|CONFIG_MAPS|EXECUTIONS';
 /** Requests to a store or a cluster have the signal as an argument, unlike the methods of collections. */
 const DELETION = new RegExp(
   `\\.remove\\((?!\\s*(${WITHOUT_DATA}))[^;]*?[sS]ignal|\\bremove(One|Exactly)\\(\\s*[^,]+,(?!\\s*(${WITHOUT_DATA}|pod\\b))`,

@@ -6,16 +6,15 @@
  */
 
 import type { KubeObject } from '../../../api/object.ts';
-import { GROUP, VERSION } from '../../../api/v1alpha1/common.ts';
-import { type ClusterEndpoint, regionHealthKind } from '../../../api/v1alpha1/region-health.ts';
+import type { ClusterEndpoint } from '../../../api/v1alpha1/region-health.ts';
 import { type Clock, seconds } from '../../../domain/base/time.ts';
 import { knownClusterUid } from '../../../domain/executions/health/cluster-identity.ts';
 import { linkAbort, onAbort } from '../../runtime/deadline.ts';
 import { describeError, type Log } from '../../runtime/log.ts';
 import type { RenewableCluster } from '../client/cluster-client.ts';
 import type { Connection } from '../client/kubeconfig.ts';
-import type { Cluster, ClusterAccess, Clusters, Informer, ResourceType } from '../cluster.ts';
-import { SECRETS } from '../resource-types.ts';
+import type { Cluster, ClusterAccess, Clusters, Informer } from '../cluster.ts';
+import { REGIONS, SECRETS } from '../resource-types.ts';
 import {
   expiry,
   isSameServer,
@@ -73,15 +72,6 @@ function createRetiredClients({ clock, log }: RegionClustersDeps, stopped: Abort
     },
   };
 }
-
-const REGIONS: ResourceType = {
-  group: GROUP,
-  version: VERSION,
-  resource: regionHealthKind.plural,
-  kind: regionHealthKind.kind,
-  namespaced: false,
-  verbs: ['get', 'list', 'watch'],
-};
 
 export interface RegionClustersDeps {
   readonly objective: Cluster;
