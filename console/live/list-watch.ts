@@ -3,7 +3,7 @@
  * that version has expired.
  */
 import { z } from 'zod';
-import { answered, type Fetch, messageOf, RefusedError, withTimeout } from './requests.ts';
+import { answered, type Fetch, messageOf, RefusedError, read, withTimeout } from './requests.ts';
 import type { WatchTiming } from './watch-timing.ts';
 
 export const item = z.object({
@@ -103,8 +103,7 @@ async function listAll(
   { fetch }: FollowDeps,
   signal: AbortSignal,
 ): Promise<string> {
-  const response = await answered(await withTimeout(fetch, RESPONSE_TIMEOUT, signal)(path));
-  const { items, metadata } = list.parse(await response.json());
+  const { items, metadata } = list.parse(await read(withTimeout(fetch, RESPONSE_TIMEOUT, signal), path));
   to.replaced(items);
   to.interrupted(undefined);
   return metadata.resourceVersion;

@@ -75,14 +75,6 @@ const TIMEOUT = 2000;
  * Undefined if the lookup fails or times out.
  */
 export async function whoAmI(fetch: Fetch): Promise<string | undefined> {
-  try {
-    return textAt(
-      await post(withTimeout(fetch, TIMEOUT), REVIEW_PATH, REVIEW),
-      'status',
-      'userInfo',
-      'username',
-    );
-  } catch {
-    return undefined;
-  }
+  const answer = await post(withTimeout(fetch, TIMEOUT), REVIEW_PATH, REVIEW).catch(() => undefined);
+  return textAt(answer, 'status', 'userInfo', 'username');
 }

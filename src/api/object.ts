@@ -3,6 +3,7 @@
  * recovery points and messages. This module only has types and pure functions;
  * `src/system/kube` reads and writes objects.
  */
+import { textAt } from './fields.ts';
 
 export interface OwnerReference {
   readonly apiVersion: string;
@@ -78,6 +79,16 @@ export function ownerKeys(
   const { namespace } = object.metadata;
   return namespace === undefined ? [refKey(ref)] : [refKey({ ...ref, namespace }), refKey(ref)];
 }
+
+export const namespaceObject = (name: string, labels?: Record<string, string>): KubeObject => ({
+  apiVersion: 'v1',
+  kind: 'Namespace',
+  metadata: { name, ...(labels && { labels }) },
+});
+
+/** Checks only the fields that identify an object. */
+export const isKubeObject = (value: unknown): value is KubeObject =>
+  [['apiVersion'], ['kind'], ['metadata', 'name']].every((path) => textAt(value, ...path) !== undefined);
 
 /** Whether the object exists and is not being deleted. */
 export const isPresent = (object: KubeObject | undefined): boolean =>

@@ -93,27 +93,25 @@ export async function connectionOf(
 ): Promise<RegionConnection> {
   const region = await deps.objective.get(REGIONS, { name }, signal);
   if (region === undefined) return regionNotFound(name);
-  const found = await credentialsFor(region, deps, signal);
+  const { server } = endpointOf(region) ?? {};
+  const found = await (server ? ownConnection(name, server, deps) : storedConnection(region, deps, signal));
   if (found.kind === 'unavailable') return found;
   return { ...found, connection: { ...found.connection, knownUid: () => knownClusterUid(region) } };
 }
 
-async function credentialsFor(
+async function ownConnection(name: string, server: string, { own, clock }: SourceDeps) {
+  const chosen = await chooseRegionConnection(own, { name, server }, clock.now());
+  if (chosen.kind === 'connection') return chosen;
+  const message = `${name} has no stored credentials, so yours are needed: ${chosen.message}`;
+  return unavailable('IdentityUnavailable', message);
+}
+
+/** The connection in a region's kubeconfig Secret. @throws KubeError */
+export async function storedConnection(
   region: KubeObject,
-  { objective, operatorNamespace, clock, own }: SourceDeps,
+  { objective, operatorNamespace, clock }: Pick<SourceDeps, 'objective' | 'operatorNamespace' | 'clock'>,
   signal: AbortSignal,
 ): Promise<RegionConnection> {
-  const { name } = region.metadata;
-  const endpoint = endpointOf(region);
-  if (endpoint !== undefined) {
-    const chosen = await chooseRegionConnection(own, { name, server: endpoint.server }, clock.now());
-    return chosen.kind === 'connection'
-      ? chosen
-      : unavailable(
-          'IdentityUnavailable',
-          `${name} has no stored credentials, so yours are needed: ${chosen.message}`,
-        );
-  }
   const place = kubeconfigSecretRef(region, operatorNamespace);
   if ('kind' in place) return place;
   const key = { namespace: place.namespace, name: place.secretName };

@@ -15,6 +15,7 @@ import { DEPLOYMENTS } from '../../system/kube/resource-types.ts';
 import { ANTIPODE_VERSION } from '../../system/version.ts';
 import { MAX_CLOCK_SKEW, readLiveness } from '../connection/liveness.ts';
 import type { CliContext } from '../context.ts';
+import { isFromChart } from '../install/releases.ts';
 import { span } from '../output/durations.ts';
 import { type Finding, failedCheck, finding, good } from './finding.ts';
 
@@ -101,11 +102,9 @@ export async function checkVersion(
 ): Promise<readonly Finding[]> {
   const labelSelector = 'app.kubernetes.io/component in (operator,observer)';
   const { items } = await objective.list(DEPLOYMENTS, { namespace, labelSelector }, signal);
-  const versions = items.flatMap(({ metadata: { labels = {} } }) =>
-    labels['helm.sh/chart']?.startsWith('antipode-') === true
-      ? (labels['app.kubernetes.io/version'] ?? [])
-      : [],
-  );
+  const versions = items
+    .filter(isFromChart)
+    .flatMap(({ metadata }) => metadata.labels?.['app.kubernetes.io/version'] ?? []);
   const kubernetes = textAt(JSON.parse(await objective.raw('/version', signal)), 'gitVersion') ?? 'unknown';
   const about = 'versions';
   const all = `CLI ${ANTIPODE_VERSION}, operator ${versions.join(', ') || 'unknown'}, Kubernetes ${kubernetes}`;

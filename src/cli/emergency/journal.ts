@@ -5,6 +5,7 @@
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { z } from 'zod';
 import { parseJson, textAt } from '../../api/fields.ts';
+import { namespaceObject } from '../../api/object.ts';
 import { boundedName, SCENARIO_LABEL, scenarioLabel } from '../../api/ownership.ts';
 import { drExecutionSpec, drExecutionStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
@@ -65,11 +66,7 @@ export async function openJournal(
         data: { [FIELD]: gzipSync(JSON.stringify(execution)).toString('base64') },
       };
       if (stored === undefined && (await cluster.get(NAMESPACES, { name: namespace }, saving)) === undefined)
-        await createIfAbsent(
-          { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } },
-          cluster,
-          saving,
-        );
+        await createIfAbsent(namespaceObject(namespace), cluster, saving);
       stored = await (stored === undefined
         ? cluster.create(secret, saving)
         : cluster.replace(secret, saving));

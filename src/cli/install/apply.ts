@@ -2,7 +2,7 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { arrayAt, at, type Fields, isFields, numberAt, pick, textAt } from '../../api/fields.ts';
-import type { KubeObject } from '../../api/object.ts';
+import { type KubeObject, namespaceObject } from '../../api/object.ts';
 import { storedRegion } from '../../api/v1alpha1/stored.ts';
 import { MOVER_NAMESPACE } from '../../domain/objects/own-names.ts';
 import { bucketUrl } from '../../domain/objects/point-format/store-url.ts';
@@ -30,7 +30,7 @@ import { checkImage } from './check-pod.ts';
 import { InstallError } from './error.ts';
 import type { InstallOptions } from './options.ts';
 import { hasMover, type Plan, type PlannedRegion, type PlannedRelease } from './plan.ts';
-import { namespaceObject, releaseText } from './plan-text.ts';
+import { releaseText } from './plan-text.ts';
 import type { KeyPlan } from './preflight.ts';
 import { applyRelease } from './releases.ts';
 import { sharePullSecrets, writeSecret } from './secrets.ts';

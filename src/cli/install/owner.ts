@@ -1,6 +1,6 @@
 /** Records in a region which objective cluster it serves, so that no other installation uses or removes it by mistake. */
 import { textAt } from '../../api/fields.ts';
-import type { KubeObject } from '../../api/object.ts';
+import { type KubeObject, namespaceObject } from '../../api/object.ts';
 import { CHECK_NAMESPACE, isFenceAgent } from '../../domain/objects/own-names.ts';
 import { createIfAbsent } from '../../system/kube/requests.ts';
 import { CONFIG_MAPS, SERVICE_ACCOUNTS } from '../../system/kube/resource-types.ts';
@@ -8,7 +8,6 @@ import { findTokenSecret } from '../region/token.ts';
 import type { Action } from './actions.ts';
 import { InstallError } from './error.ts';
 import { isRegionOf } from './plan.ts';
-import { namespaceObject } from './plan-text.ts';
 import { accountIn, type InstalledRelease, installedManifest, isFromChart, objectsIn } from './releases.ts';
 import type { Site, SiteOptions } from './sites.ts';
 import { type Run, removeAll } from './wait.ts';

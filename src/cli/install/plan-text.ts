@@ -1,7 +1,7 @@
 /** Shows what `install` will do: as a summary to confirm, or as manifests for GitOps. Pure. */
 
 import { arrayAt, textAt } from '../../api/fields.ts';
-import type { KubeObject } from '../../api/object.ts';
+import { type KubeObject, namespaceObject } from '../../api/object.ts';
 import { API_VERSION } from '../../api/v1alpha1/common.ts';
 import { isFenceAgent, MOVER_NAMESPACE } from '../../domain/objects/own-names.ts';
 import { bucketOf } from '../../domain/objects/point-format/store-url.ts';
@@ -50,12 +50,6 @@ export const releaseText = ({ name, namespace, installed, values, objects, ...re
       : []
     ).map((one) => `copy the pull Secret to ${MOVER_NAMESPACE}/${textAt(one, 'name')}`),
   ],
-});
-
-export const namespaceObject = (name: string, labels?: Record<string, string>): KubeObject => ({
-  apiVersion: 'v1',
-  kind: 'Namespace',
-  metadata: { name, ...(labels && { labels }) },
 });
 
 const comment = (lines: readonly string[]): string => lines.map((text) => `# ${line(text)}\n`).join('');

@@ -1,6 +1,7 @@
 /** Creates the scenarios of the applications that `antipode recover` has brought into the source, so that their histories continue. */
 
 import { pick } from '../../api/fields.ts';
+import { namespaceObject } from '../../api/object.ts';
 import { API_VERSION } from '../../api/v1alpha1/common.ts';
 import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
@@ -16,7 +17,6 @@ import { policyOf } from './access.ts';
 import type { ActionList } from './actions.ts';
 import { changeBucket } from './bucket.ts';
 import type { Plan } from './plan.ts';
-import { namespaceObject } from './plan-text.ts';
 
 /** The transforms and DNS targets of a scenario suit only the regions that it had. */
 export function continueRecovered(plan: Plan, signal: AbortSignal): Pick<ActionList, 'actions' | 'warnings'> {

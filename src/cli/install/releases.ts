@@ -1,9 +1,9 @@
 /** Finds, renders and installs the Helm releases of the chart. */
 
 import { z } from 'zod';
-import { type Fields, fieldsAt, isFields, parseJson, textAt } from '../../api/fields.ts';
+import { type Fields, fieldsAt, parseJson, textAt } from '../../api/fields.ts';
 import { parseYaml } from '../../api/kubernetes-yaml.ts';
-import type { KubeObject } from '../../api/object.ts';
+import { isKubeObject, type KubeObject } from '../../api/object.ts';
 import { GROUP } from '../../api/v1alpha1/common.ts';
 import { seconds } from '../../domain/base/time.ts';
 import { SECRETS } from '../../system/kube/resource-types.ts';
@@ -79,9 +79,7 @@ export async function findRelease(site: Site, cli: CliContext): Promise<Installe
   return found[0];
 }
 
-const isObject = (value: unknown): value is KubeObject =>
-  isFields(value) && textAt(value, 'metadata', 'name') !== undefined;
-export const objectsIn = (yaml: string): readonly KubeObject[] => parseYaml(yaml).filter(isObject);
+export const objectsIn = (yaml: string): readonly KubeObject[] => parseYaml(yaml).filter(isKubeObject);
 
 export const installedManifest = (release: ReleaseName, cli: CliContext): Promise<string> =>
   helmIn(release.site, ['get', 'manifest', ...named(release)], cli);

@@ -6,7 +6,7 @@
  */
 
 import { type Fields, textAt } from '../../api/fields.ts';
-import type { KubeObject } from '../../api/object.ts';
+import { type KubeObject, namespaceObject } from '../../api/object.ts';
 import { CHECK_LABEL, SCENARIO_LABEL, scenarioLabel } from '../../api/ownership.ts';
 import { API_VERSION, GROUP } from '../../api/v1alpha1/common.ts';
 import { storedScenario } from '../../api/v1alpha1/stored.ts';
@@ -33,7 +33,6 @@ import { runCheckPod } from './check-pod.ts';
 import { InstallError } from './error.ts';
 import { givenFor, type InstallOptions } from './options.ts';
 import type { Plan } from './plan.ts';
-import { namespaceObject } from './plan-text.ts';
 import type { Site } from './sites.ts';
 import { progress, type Run, removeAll, waitUntil } from './wait.ts';
 

@@ -17,17 +17,13 @@ import {
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { readClusterUid } from '../../system/kube/cluster-uid.ts';
 import {
-  kubeconfigSecretRef,
-  kubeconfigText,
-  regionConnection,
-} from '../../system/kube/regions/region-access.ts';
-import {
   clusterEntry,
   endpointDigest,
   endpointOf,
   type Route,
 } from '../../system/kube/regions/region-endpoint.ts';
-import { CONFIG_MAPS, NODES, REGIONS, SECRETS, SERVICE_ACCOUNTS } from '../../system/kube/resource-types.ts';
+import { CONFIG_MAPS, NODES, REGIONS, SERVICE_ACCOUNTS } from '../../system/kube/resource-types.ts';
+import { storedConnection } from '../commands/source-graph.ts';
 import type { ChosenConnection } from '../connection/objective.ts';
 import type { CliContext } from '../context.ts';
 import type { RegionOptions } from './options.ts';
@@ -53,11 +49,7 @@ export async function readRegisteredRegions(
   const readRoute = async (region: KubeObject): Promise<Route | undefined> => {
     const endpoint = endpointOf(region);
     if (endpoint !== undefined) return endpoint;
-    const ref = kubeconfigSecretRef(region, namespace);
-    if ('kind' in ref) return undefined;
-    const secret = await objective.get(SECRETS, { namespace, name: ref.secretName }, signal);
-    const read = kubeconfigText(secret, ref);
-    const parsed = read.kind === 'text' ? regionConnection(read.text, ref, clock.now()) : read;
+    const parsed = await storedConnection(region, { objective, operatorNamespace: namespace, clock }, signal);
     return parsed.kind === 'connection' ? routeOf(parsed.connection) : undefined;
   };
   const { items } = await objective.list(REGIONS, {}, signal);

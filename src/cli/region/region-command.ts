@@ -7,6 +7,7 @@ import { type Fields, fieldsAt, isFields, mapFields, mergeFields } from '../../a
 import type { KubeObject } from '../../api/object.ts';
 import { objectName } from '../../api/v1alpha1/common.ts';
 import { regionHealthSpec } from '../../api/v1alpha1/region-health.ts';
+import { isAccountToken } from '../../domain/graph/selection/account-token.ts';
 import type { Cluster, ResourceType } from '../../system/kube/cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { REGIONS, SECRETS } from '../../system/kube/resource-types.ts';
@@ -21,7 +22,6 @@ import { line } from '../output/table.ts';
 import { type RegionRequest, readRegisteredRegions, regionManifests } from './manifests.ts';
 import { addRegionOperations } from './operations.ts';
 import { type RegionOptions, withRegionOptions } from './options.ts';
-import { TOKEN_SECRET_TYPE } from './token.ts';
 import { verifyRegion } from './verify.ts';
 
 export const addRegionCommand = (...[program, cli, ended]: Parameters<AddCommand>): Command => {
@@ -46,9 +46,8 @@ export async function addRegion(name: string, options: RegionOptions, cli: CliCo
     return problem('-o yaml needs --dry-run: pass both');
   const chosen = await chooseConnection({ ...options, ...cli }, cli.clock.now());
   if (chosen.kind === 'problem') return problem(chosen.message);
-  const isToken = (object: KubeObject) => object['type'] === TOKEN_SECRET_TYPE;
   const client = cli.connect(chosen.connection, options.context);
-  await using cluster = closing(restrictedClient(client, options.dryRun ? {} : { create: isToken }));
+  await using cluster = closing(restrictedClient(client, options.dryRun ? {} : { create: isAccountToken }));
   const request = { name, options, chosen, cluster };
   try {
     if (options.output === 'yaml') return await printManifests(request, cli);

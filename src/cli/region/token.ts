@@ -6,14 +6,17 @@
 import { textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { seconds } from '../../domain/base/time.ts';
+import {
+  ACCOUNT_ANNOTATION,
+  TOKEN_TYPE,
+  tokenServiceAccountOf,
+} from '../../domain/graph/selection/account-token.ts';
 import type { NamespacedName } from '../../domain/records/scenario/replicator-subjects.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { SECRETS } from '../../system/kube/resource-types.ts';
 import { pollUntil } from '../../system/runtime/poll.ts';
 import type { CliContext } from '../context.ts';
 
-export const TOKEN_SECRET_TYPE = 'kubernetes.io/service-account-token';
-const ACCOUNT_ANNOTATION = 'kubernetes.io/service-account.name';
 const TOKEN_TIMEOUT = seconds(30);
 
 export interface Token {
@@ -27,7 +30,7 @@ export const tokenSecret = ({ namespace, name }: NamespacedName): KubeObject => 
   apiVersion: 'v1',
   kind: 'Secret',
   metadata: { namespace, name: `${name}-token`, annotations: { [ACCOUNT_ANNOTATION]: name } },
-  type: TOKEN_SECRET_TYPE,
+  type: TOKEN_TYPE,
 });
 
 /** Finds this command's token Secret, or else the chart's. @throws KubeError */
@@ -39,11 +42,7 @@ export async function findTokenSecret(
   const secrets = await Promise.all(
     [tokenSecret(account).metadata, account].map((key) => cluster.get(SECRETS, key, signal)),
   );
-  return secrets.find(
-    (secret) =>
-      secret?.['type'] === TOKEN_SECRET_TYPE &&
-      secret.metadata.annotations?.[ACCOUNT_ANNOTATION] === account.name,
-  );
+  return secrets.find((secret) => secret && tokenServiceAccountOf(secret) === account.name);
 }
 
 /** Waits for the cluster to fill the Secret. @returns the token, or the problem and its fix. @throws KubeError */

@@ -6,14 +6,13 @@
 
 import { textAt } from '../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../api/object.ts';
-import type { HookSpec } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
 import { millis, minutes, parseDuration, seconds } from '../../domain/base/time.ts';
 import { parseHealth } from '../../domain/data/databases/health.ts';
 import { expectedPods, type Member, membersIn } from '../../domain/data/startup/members.ts';
 import { heldBy, isPlaceholder, wasExcluded } from '../../domain/data/startup/placeholder.ts';
+import { selects } from '../../domain/data/volumes/pvc-users.ts';
 import { podsOfWorkload } from '../../domain/data/workloads/unready-pods.ts';
-import { matches } from '../../domain/objects/labels.ts';
 import { isReady } from '../../domain/objects/nodes.ts';
 import { hasTerminated } from '../../domain/objects/status.ts';
 import { runScript } from '../../replication/databases/run-script.ts';
@@ -43,8 +42,6 @@ const SETTLE_TIME = seconds(60);
 const MAX_HOOK_TIME = minutes(1);
 
 const hasScript = ({ profile }: Member): boolean => (profile.afterStart ?? '') !== '';
-const selects = ({ namespace, podSelector }: HookSpec, { metadata }: KubeObject): boolean =>
-  namespace === metadata.namespace && matches({ matchLabels: podSelector }, metadata.labels ?? {});
 
 export function needsFinishing(workload: KubeObject, context: StartContext): boolean {
   const pods = expectedPods(workload);

@@ -8,8 +8,8 @@ import { buffer, text } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip, createGzip } from 'node:zlib';
 import { extract, pack } from 'tar-stream';
-import { parseJson, textAt } from '../../api/fields.ts';
-import { type KubeObject, refOf } from '../../api/object.ts';
+import { parseJson } from '../../api/fields.ts';
+import { isKubeObject, type KubeObject, refOf } from '../../api/object.ts';
 import { notingErrors } from '../../system/runtime/read-limited.ts';
 import { PointDamagedError } from '../engine.ts';
 import { compactObject, withExpandedManagedFields } from '../objects/managed-fields.ts';
@@ -145,6 +145,3 @@ function parseObject(path: string, json: string): KubeObject {
   if (!isKubeObject(value)) throw new PointDamagedError(`${path} in the archive is not a Kubernetes object`);
   return compactObject(value);
 }
-
-const isKubeObject = (value: unknown): value is KubeObject =>
-  [['apiVersion'], ['kind'], ['metadata', 'name']].every((path) => textAt(value, ...path) !== undefined);

@@ -3,7 +3,7 @@
  * verify that a DNS record has been switched.
  */
 import { lookup, resolveCname, resolveNs } from 'node:dns/promises';
-import { type Millis, seconds } from '../../domain/base/time.ts';
+import type { Millis } from '../../domain/base/time.ts';
 import type { ServerReply, ServerView } from '../../domain/graph/dns/classify-answers.ts';
 import {
   ownershipRecordNames,
@@ -132,9 +132,6 @@ async function ownershipRecordsFrom(
     return records.flat();
   });
 }
-
-/** Time one query to one authoritative DNS server may take. */
-export const DNS_QUERY_TIMEOUT = seconds(2);
 
 /** Resolver queries. Each rejects if there is no such record. */
 export interface Lookups {

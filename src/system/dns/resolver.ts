@@ -93,7 +93,8 @@ export function hostResolver(options: ResolverOptions): HostResolver {
     });
 }
 
-const QUERY_TIMEOUT = seconds(2);
+/** Time one query to one DNS server may take. */
+export const DNS_QUERY_TIMEOUT = seconds(2);
 
 /**
  * Lists every address of a host name, by querying the DNS servers directly.
@@ -102,7 +103,7 @@ const QUERY_TIMEOUT = seconds(2);
 export function hostAddresses(servers?: readonly string[]): AddressesOf {
   return async (host, signal) => {
     if (isIP(bareHost({ hostname: host })) !== 0 || isLoopbackName(host)) return [];
-    return withNewResolver({ servers, timeout: QUERY_TIMEOUT }, signal, async (resolver) => {
+    return withNewResolver({ servers, timeout: DNS_QUERY_TIMEOUT }, signal, async (resolver) => {
       // A dual-stack replica has an address in each family, and needs each alert only once.
       const v4 = await resolver.resolve4(host).catch(noAddresses);
       return v4.length > 0 ? v4 : resolver.resolve6(host).catch(noAddresses);

@@ -1,4 +1,6 @@
 /** Listens for plain HTTP on a real port. */
+
+import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import { minutes } from '../../domain/base/time.ts';
 import type { Listen, ListenAddress, Listener } from './listen.ts';
@@ -19,10 +21,7 @@ export const listenHttp: Listen = async (address, handle) => {
 
 /** @throws the system error if the address cannot be bound */
 export async function bind(server: Server, { host, port }: ListenAddress): Promise<Listener> {
-  await new Promise<void>((resolve, reject) => {
-    server.once('error', reject);
-    server.listen(host === undefined ? { port } : { host, port }, resolve);
-  });
+  await once(server.listen(host === undefined ? { port } : { host, port }), 'listening');
   const bound = server.address();
   if (bound === null || typeof bound === 'string') throw new Error('the server has no TCP port');
   return {

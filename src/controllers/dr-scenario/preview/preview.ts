@@ -7,6 +7,7 @@ import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { type UncopiedData } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import { compareText } from '../../../domain/base/sorting.ts';
 import { type Clock, minutes, seconds, toRfc3339 } from '../../../domain/base/time.ts';
+import { EMPTY_GRAPH } from '../../../domain/graph/diff/plan-diff.ts';
 import { type GraphRecord, recordOf } from '../../../domain/graph/render/record.ts';
 import type { PointVolume } from '../../../domain/objects/point-format/point.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
@@ -129,6 +130,7 @@ function namespaceGraph(
   const keys = names.map((name) => `Namespace/${name}`);
   const { namespace, name } = identityOf(inputs);
   return {
+    ...EMPTY_GRAPH,
     formatVersion: 1,
     scenario: { namespace, name },
     sourceRegion: source.region,
@@ -136,10 +138,6 @@ function namespaceGraph(
     capturedAt: toRfc3339(clock.now()),
     objects: keys.map((key) => ({ key, bytes: 0 })),
     units: keys.map((key) => ({ id: key, objects: [key] })),
-    edges: [],
-    longestPath: [],
-    leftOut: [],
-    dangling: [],
     missingNamespaces: [],
     volumesWithoutData: [],
     omitted: [],

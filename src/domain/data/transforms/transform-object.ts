@@ -3,8 +3,8 @@
  * listed. Namespaces are renamed last, so that all transforms refer to them by their source names.
  */
 
-import { at, fieldsAt, isFields, textAt } from '../../../api/fields.ts';
-import { type KubeObject, objectKey, parseRefKey } from '../../../api/object.ts';
+import { at, fieldsAt, isFields } from '../../../api/fields.ts';
+import { isKubeObject, type KubeObject, objectKey, parseRefKey } from '../../../api/object.ts';
 import { truncate } from '../../../api/truncate.ts';
 import { formatPointer, type Pointer, valueAt } from '../../base/json-pointer.ts';
 import { DEFAULT_BUDGET, Meter, OverBudgetError } from '../../graph/user-rules/meter.ts';
@@ -136,19 +136,16 @@ function patchOnce(
   if (patched.kind === 'failed') return patched;
   if (operation.op === 'test') return { object };
   const { value: result } = patched;
-  if (!isKubeObject(result)) return { reason: 'produces an invalid Kubernetes object' };
+  if (!isWellFormed(result)) return { reason: 'produces an invalid Kubernetes object' };
   return objectKey(result) === objectKey(object)
     ? { object: result }
     : { reason: 'changes the identity of the object: group, kind, name and namespace must not change' };
 }
 
-function isKubeObject(value: unknown): value is KubeObject {
+function isWellFormed(value: unknown): value is KubeObject {
   const isStringMap = (map: unknown): boolean =>
     map === undefined || (isFields(map) && Object.values(map).every((text) => typeof text === 'string'));
-  return (
-    [['apiVersion'], ['kind'], ['metadata', 'name']].every((path) => textAt(value, ...path) !== undefined) &&
-    ['labels', 'annotations'].every((field) => isStringMap(at(value, 'metadata', field)))
-  );
+  return isKubeObject(value) && [value.metadata.labels, value.metadata.annotations].every(isStringMap);
 }
 
 function patchChanges(

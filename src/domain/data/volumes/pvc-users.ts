@@ -13,15 +13,12 @@ import type { RestoredPoint } from '../readiness-baseline/endpoints.ts';
 export const podsUsingPvc = (pvcName: string, pods: readonly KubeObject[]): readonly KubeObject[] =>
   pods.filter((pod) => isScheduled(pod) && claimNamesOf(at(pod, 'spec')).includes(pvcName));
 
+export const selects = ({ namespace, podSelector }: HookSpec, { metadata }: KubeObject): boolean =>
+  namespace === metadata.namespace && matches({ matchLabels: podSelector }, metadata.labels ?? {});
+
 /** Whether every Pod is selected by one of the hooks. */
 const cover = (hooks: readonly HookSpec[], users: readonly KubeObject[]): boolean =>
-  users.length > 0 &&
-  users.every(({ metadata }) =>
-    hooks.some(
-      ({ namespace, podSelector }) =>
-        namespace === metadata.namespace && matches({ matchLabels: podSelector }, metadata.labels ?? {}),
-    ),
-  );
+  users.length > 0 && users.every((pod) => hooks.some((hook) => selects(hook, pod)));
 
 /** Returns the kind of hook that runs before the capture in every Pod that uses the PVC. One that may fail does not count. */
 export function preparingHook(

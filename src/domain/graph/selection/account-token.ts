@@ -7,7 +7,7 @@ import type { KubeObject } from '../../../api/object.ts';
 import { kindOf } from '../../objects/kinds.ts';
 
 export const ACCOUNT_ANNOTATION = 'kubernetes.io/service-account.name';
-const TOKEN_TYPE = 'kubernetes.io/service-account-token';
+export const TOKEN_TYPE = 'kubernetes.io/service-account-token';
 
 export const isAccountToken = (object: KubeObject): boolean =>
   kindOf(object) === 'Secret' && at(object, 'type') === TOKEN_TYPE;

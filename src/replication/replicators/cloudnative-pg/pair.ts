@@ -1,7 +1,7 @@
 /** Creates the replica of a Cluster, and keeps its link, credentials and settings current. */
 import { isDeepStrictEqual } from 'node:util';
 import { arrayAt, at, fieldsAt, omit, pick, textAt } from '../../../api/fields.ts';
-import { annotated, type KubeObject } from '../../../api/object.ts';
+import { annotated, type KubeObject, namespaceObject } from '../../../api/object.ts';
 import { FIELD_MANAGER, SCENARIO_LABEL, scenarioLabel } from '../../../api/ownership.ts';
 import { type CloudNativePGSpec, REPLICATOR_LABEL } from '../../../api/v1alpha1/dr-scenario-replicators.ts';
 import type { Instant } from '../../../domain/base/time.ts';
@@ -56,8 +56,7 @@ export async function createReplica(
   let replica = retired === undefined ? transformed(primary, pair) : withVersionOf(primary, retired, pair);
   if (typeof replica === 'string') return replica;
   const labels = { [SCENARIO_LABEL]: scenarioLabel(subject.scenario) };
-  const namespace = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: to.namespace, labels } };
-  await createIfAbsent(namespace, to.api(), signal);
+  await createIfAbsent(namespaceObject(to.namespace, labels), to.api(), signal);
   const uncopied = await copyPrerequisites(primary, pair, signal);
   if (uncopied !== undefined) return uncopied;
   if (isLinkable(primary)) {

@@ -6,14 +6,7 @@ import { definedFields, fieldsAt, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { SCENARIO_LABEL, scenarioLabel } from '../../../api/ownership.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
-import {
-  between,
-  type Clock,
-  formatDuration,
-  minutes,
-  parseDuration,
-  seconds,
-} from '../../../domain/base/time.ts';
+import { type Clock, formatDuration, minutes, parseDuration, seconds } from '../../../domain/base/time.ts';
 import type { PointVolume } from '../../../domain/objects/point-format/point.ts';
 import type { Cluster, ResourceType } from '../../../system/kube/cluster.ts';
 import { getOne, unlessCode } from '../../../system/kube/requests.ts';
@@ -245,12 +238,11 @@ export async function untilIdle(
   signal: AbortSignal,
 ): Promise<void> {
   const type = await veleroType(cluster, 'Backup', signal);
-  const since = clock.tick();
-  await pollUntil({ clock, interval: POLL_INTERVAL }, signal, async () => {
+  await pollUntil({ clock, interval: POLL_INTERVAL }, signal, async (waited) => {
     const { items } = await cluster.list(type, { namespace }, signal);
     const [first] = items.filter((backup) => isAhead(backup) && !belongsTo(scenario, backup));
     if (first === undefined) return true;
-    if (between(since, clock.tick()) >= QUEUE_TIMEOUT)
+    if (waited >= QUEUE_TIMEOUT)
       throw new VeleroProblem(
         `Velero in ${cluster.name} has been busy with other backups for ${QUEUE_TIMEOUT / 60_000} minutes, currently ${namespace}/${first.metadata.name}: the hooks were not run, so that the application is not frozen while its backup is queued`,
       );
