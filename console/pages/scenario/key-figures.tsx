@@ -5,8 +5,11 @@ import { elapsed, fromRfc3339, type Instant, millis } from '../../../src/domain/
 import { currentAsOf } from '../../../src/domain/data/points/point-age.ts';
 import { summarizePvcData } from '../../../src/domain/data/volumes/data-at-risk.ts';
 import { describeLoss } from '../../../src/domain/executions/protection/loss.ts';
-import { type ScenarioFacts, type ScenarioObject } from '../../../src/domain/records/scenario/facts.ts';
-import { oriented } from '../../../src/domain/records/scenario/reverse-replication.ts';
+import {
+  orientedSpecOf,
+  type ScenarioFacts,
+  type ScenarioObject,
+} from '../../../src/domain/records/scenario/facts.ts';
 import { isDown } from '../../../src/domain/views/overview/outage.ts';
 import type { ScenarioLine } from '../../../src/domain/views/overview/overview.ts';
 import { DataAtRisk, ExpectedRecoveryTime, Fact, Facts, LastPassedTest } from '../../parts/figures.tsx';
@@ -67,12 +70,9 @@ export function KeyFigures({ facts, line }: { facts: ScenarioFacts; line: Scenar
   );
 }
 
-function PvcsWithData({ scenario: { spec, status } }: { scenario: ScenarioObject }) {
-  const { copied, atRisk, unprotected } = summarizePvcData(
-    status,
-    oriented(status.acceptedSpec ?? spec, status.placement),
-  );
-  const all = status.recoveryPoint === undefined ? 0 : copied + atRisk.length;
+function PvcsWithData({ scenario }: { scenario: ScenarioObject }) {
+  const { copied, atRisk, unprotected } = summarizePvcData(scenario.status, orientedSpecOf(scenario));
+  const all = scenario.status.recoveryPoint === undefined ? 0 : copied + atRisk.length;
   const caveat =
     unprotected.length === 0
       ? ''

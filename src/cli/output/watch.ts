@@ -7,8 +7,9 @@
 import { seconds } from '../../domain/base/time.ts';
 import { ifClusterIsLost } from '../../domain/executions/liveness/liveness.ts';
 import { KubeError } from '../../system/kube/errors.ts';
+import { orError } from '../../system/runtime/deadline.ts';
 import type { CliContext } from '../context.ts';
-import { done, explainFailure, type Outcome } from './outcome.ts';
+import { done, explainFailure, type Outcome, problem } from './outcome.ts';
 import { line } from './table.ts';
 
 const REFRESH_INTERVAL = seconds(2);
@@ -53,17 +54,9 @@ const textOf = (outcome: Outcome): string => {
 
 /** While the cluster is unreachable, the last output stays on screen and is marked as stale. */
 async function refresh(render: () => Promise<Outcome>, before: Outcome, program: string): Promise<Outcome> {
-  try {
-    return await render();
-  } catch (error) {
-    if (!(error instanceof KubeError)) throw error;
-    return {
-      kind: 'problem',
-      message: explainFailure(error),
-      text: before.text ?? '',
-      notes: [ifClusterIsLost(program)],
-    };
-  }
+  const outcome = await orError(render(), KubeError);
+  if (!(outcome instanceof KubeError)) return outcome;
+  return { ...problem(explainFailure(outcome)), text: before.text ?? '', notes: [ifClusterIsLost(program)] };
 }
 
 function frame(text: string, rows = Number.POSITIVE_INFINITY): string {

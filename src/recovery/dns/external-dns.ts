@@ -23,6 +23,7 @@ import {
   ttlOf,
   valuesOf,
 } from '../../domain/graph/dns/desired.ts';
+import { matches } from '../../domain/objects/labels.ts';
 import { EXTERNAL_DNS_PREFIXES } from '../../domain/objects/routed-hostnames.ts';
 import { denialOf, describeDenial, toPublish } from '../../domain/records/access/grant.ts';
 import type { Cluster, ClusterAccess } from '../../system/kube/cluster.ts';
@@ -192,16 +193,12 @@ export function buildRecordService(
 /** Whether a live Service already carries every label and annotation of `wanted`, and its spec. */
 function isUpToDate(existing: KubeObject, wanted: KubeObject): boolean {
   return (
-    includes(existing.metadata.labels, wanted.metadata.labels) &&
-    includes(existing.metadata.annotations, wanted.metadata.annotations) &&
+    matches({ matchLabels: wanted.metadata.labels }, existing.metadata.labels ?? {}) &&
+    matches({ matchLabels: wanted.metadata.annotations }, existing.metadata.annotations ?? {}) &&
     textAt(existing, 'spec', 'type') === 'ExternalName' &&
     textAt(existing, 'spec', 'externalName') === textAt(wanted, 'spec', 'externalName')
   );
 }
-
-type Texts = Readonly<Record<string, string>>;
-const includes = (have: Texts = {}, want: Texts = {}): boolean =>
-  Object.entries(want).every(([key, value]) => have[key] === value);
 
 /** Returns why the Service must not be written, or undefined if there is no conflict. */
 function conflict(

@@ -6,7 +6,7 @@ import { arrayAt, isFields, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { PARKED_ANNOTATION } from '../../api/ownership.ts';
 import type { Side } from '../../api/v1alpha1/placement.ts';
-import { labelsAt, matches } from '../../domain/objects/labels.ts';
+import { isSelectedBy, labelsAt } from '../../domain/objects/labels.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { listIn } from '../../system/kube/requests.ts';
 import { MUTATING_WEBHOOKS, SERVICES, VALIDATING_WEBHOOKS } from '../../system/kube/resource-types.ts';
@@ -69,14 +69,10 @@ export const unparkWebhooks = (
   signal: AbortSignal,
 ): Promise<KubeObject> => setPolicy(cluster, configuration, parkedIn(configuration), 'Fail', signal);
 
-function selectsPod(service: KubeObject, { metadata }: KubeObject): boolean {
-  const matchLabels = labelsAt(service, 'spec', 'selector');
-  return (
-    service.metadata.namespace === metadata.namespace &&
-    Object.keys(matchLabels).length > 0 &&
-    matches({ matchLabels }, metadata.labels ?? {})
-  );
-}
+const selectsPod = (service: KubeObject, { metadata }: KubeObject): boolean =>
+  service.metadata.namespace === metadata.namespace &&
+  Object.keys(labelsAt(service, 'spec', 'selector')).length > 0 &&
+  isSelectedBy(service, metadata.labels ?? {});
 
 function setPolicy(
   cluster: Cluster,

@@ -19,6 +19,7 @@ import type { Cluster } from '../../system/kube/cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { listOf, MAX_PARALLEL_REQUESTS } from '../../system/kube/requests.ts';
 import { PVCS, RESOURCE_QUOTAS } from '../../system/kube/resource-types.ts';
+import { orError } from '../../system/runtime/deadline.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';
 import { liveObjects } from '../fencing/divergence/leftover-objects.ts';
 import { memberOf, podsOf } from './hold.ts';
@@ -45,13 +46,10 @@ export function finalizerFindings(pvc: KubeObject): Findings {
 
 /** @returns why the API server rejects a request. @throws KubeError if it could not decide */
 async function rejectionOf(request: Promise<unknown>): Promise<KubeError | undefined> {
-  try {
-    await request;
-    return undefined;
-  } catch (error) {
-    if (!(error instanceof KubeError) || isServerError(error) || error.code === 'Conflict') throw error;
-    return error.code === 'AlreadyExists' ? undefined : error;
-  }
+  const error = await orError(request, KubeError);
+  if (!(error instanceof KubeError) || error.code === 'AlreadyExists') return undefined;
+  if (isServerError(error) || error.code === 'Conflict') throw error;
+  return error;
 }
 
 /** @throws KubeError */

@@ -80,7 +80,7 @@ export interface ApplyOptions extends Urgency {
   /** Take fields over from other managers. Default false: a conflict throws KubeError with code 'Conflict'. */
   readonly force?: boolean;
   readonly dryRun?: boolean;
-  readonly subresource?: 'status' | 'scale';
+  readonly subresource?: 'status';
 }
 
 /** Whether the dependents of a deleted object are deleted too, or orphaned. */

@@ -149,27 +149,6 @@ describe('writing', () => {
     expect(written['spec']).toMatchObject({ storageClassName: 'none' });
   });
 
-  test('scaling through the scale subresource changes the replicas', async () => {
-    const labels = { app: 'scaled' };
-    const deployment = {
-      apiVersion: 'apps/v1',
-      kind: 'Deployment',
-      metadata: { namespace, name: 'scaled' },
-      spec: {
-        replicas: 0,
-        selector: { matchLabels: labels },
-        template: { metadata: { labels }, spec: { containers: [{ name: 'a', image: 'a' }] } },
-      },
-    };
-    await cluster.create(deployment, signal);
-    const wanted = { ...deployment, spec: { replicas: 2 } };
-    await cluster.apply(wanted, { fieldManager: 'test', force: true, subresource: 'scale' }, signal);
-    const type = await cluster.typeFor(deployment, signal);
-    expect(type).toMatchObject({ group: 'apps', version: 'v1', resource: 'deployments' });
-    const found = type && (await cluster.get(type, { namespace, name: 'scaled' }, signal));
-    expect(found?.['spec']).toMatchObject({ replicas: 2 });
-  });
-
   test('a dry run changes nothing', async () => {
     await cluster.apply(configMap(namespace, 'dry'), { fieldManager: 'test', dryRun: true }, signal);
     expect(await cluster.get(CONFIG_MAPS, { namespace, name: 'dry' }, signal)).toBeUndefined();

@@ -7,7 +7,7 @@ import { fieldsAt, omit } from '../../../api/fields.ts';
 import { type KubeObject, parseRefKey } from '../../../api/object.ts';
 import { distinctName } from '../../../api/ownership.ts';
 import type { TransformSpec } from '../../../api/v1alpha1/dr-scenario-transforms.ts';
-import { between, formatDuration, type Millis, millis } from '../../../domain/base/time.ts';
+import { formatDuration, type Millis, millis } from '../../../domain/base/time.ts';
 import {
   type MissingPrerequisite,
   provisioningFailure,
@@ -149,15 +149,13 @@ async function waitUntilRestored(
   };
   const { namespace = '', name } = created.metadata;
   const subject = `${volume.claim}: the sample restore from its snapshot in ${recovery.name}`;
-  const since = clock.tick();
-  return pollUntil<SampleResult>({ clock, interval: POLL_INTERVAL }, signal, async () => {
+  return pollUntil<SampleResult>({ clock, interval: POLL_INTERVAL }, signal, async (waited) => {
     const claim = (await getOne(recovery, PVCS, { namespace, name }, signal)) ?? created;
     const chain = await readSnapshotChain(claim, expected, recovery, signal);
     const dataState = classifyPvcData(chain, expected);
     if (dataState.kind === 'proven') return { kind: 'filled' };
     if (dataState.kind === 'refuted')
       return { kind: 'failed', message: `${subject} failed: ${dataState.message}` };
-    const waited = between(since, clock.tick());
     if (waited >= Math.min(refusalAfter, timeout)) {
       const refusal = provisioningFailure(await warningsAbout(claim, recovery, signal));
       if (refusal !== undefined)
@@ -236,15 +234,14 @@ async function sampleTargetFor(
       kind: 'missing',
       message: `${recovery.name} has no nodes, and none could be requested: ${error.message}`,
     };
-  const since = clock.tick();
-  return pollUntil<SampleTarget>({ clock, interval: NODE_POLL_INTERVAL }, signal, async () => {
+  return pollUntil<SampleTarget>({ clock, interval: NODE_POLL_INTERVAL }, signal, async (waited) => {
     const [nodes, csiNodes] = await Promise.all([
       listOf(recovery, NODES, {}, signal),
       listOf(recovery, CSI_NODE, {}, signal),
     ]);
     const node = provisioningNodeFor(storageClass.object, nodes, csiNodes, recovery.name);
     if (node.kind === 'node') return { kind: 'placed', node: node.name };
-    return isScaledToZero && between(since, clock.tick()) < timeout ? undefined : node;
+    return isScaledToZero && waited < timeout ? undefined : node;
   });
 }
 

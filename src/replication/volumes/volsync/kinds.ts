@@ -5,14 +5,12 @@ import { boundedName, LABEL_LIMIT } from '../../../api/ownership.ts';
 import { millis } from '../../../domain/base/time.ts';
 import { VOLSYNC_API } from '../../../domain/objects/kinds.ts';
 import { REPLICATION_DESTINATION, REPLICATION_SOURCE } from '../../../domain/objects/method-kinds.ts';
+import type { NamespacedName } from '../../../domain/records/scenario/replicator-subjects.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { isServedNow, typeOf } from '../../../system/kube/requests.ts';
 import { DRY_RUN_NAME, mayCreate } from '../kinds.ts';
 
-export interface Key {
-  readonly namespace: string;
-  readonly name: string;
-}
+export type Key = NamespacedName;
 
 /** Returns the key of a PVC's ReplicationSource. Its ReplicationDestination has the same name. */
 export const replicationSourceKey = ({ metadata: { namespace = '', name } }: KubeObject): Key => ({

@@ -6,7 +6,6 @@ import { orAborted } from '../../runtime/deadline.ts';
 import type { RawOptions, Releasing } from '../cluster.ts';
 import type { Authenticated, HttpRequest, HttpResponse } from './connection-pool.ts';
 import type { Connection, RequestHeaders } from './kubeconfig.ts';
-import type { CallContext } from './status-error.ts';
 
 /** Whether a request may be resent when it is unknown if the server processed it. */
 export type Repeatable = 'repeatable' | 'once';
@@ -49,7 +48,7 @@ export type ApiResponse =
   /** A GET or DELETE returned 404 because the named object is missing, while its kind and path exist. */
   | { readonly kind: 'object-missing' };
 
-// Converts an ApiRequest to an HTTP request, and to the context for error messages.
+// Converts an ApiRequest to an HTTP request.
 
 /**
  * undici honours the signal only once a request has a connection. This also rejects while the request is waiting for
@@ -79,8 +78,4 @@ export function toHttp(
     body: request.body?.text ?? null,
     signal,
   };
-}
-
-export function contextOf(cluster: string, { verb, kind, name }: ApiRequest): CallContext {
-  return name === undefined ? { cluster, verb, kind } : { cluster, verb, kind, name };
 }

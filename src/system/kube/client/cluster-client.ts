@@ -1,6 +1,6 @@
 /** Implements the Cluster interface by mapping object operations to API requests, which `transport.ts` sends. */
 
-import { at, definedFields } from '../../../api/fields.ts';
+import { definedFields } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { fromRfc3339 } from '../../../domain/base/time.ts';
 import type { Log } from '../../runtime/log.ts';
@@ -92,9 +92,8 @@ export function createCluster(connection: Connection, options: ClusterOptions): 
     const { fieldManager, force = false, dryRun, subresource, isUrgent } = how;
     const type = await typeOf('apply', object, signal);
     const suffix = `${subresource === undefined ? '' : `/${subresource}`}${query({ fieldManager, force, dryRun: dryRunOf(dryRun) })}`;
-    const applied = withoutManagedFields(subresource === 'scale' ? asScale(object) : object);
     // JSON is YAML; this content type is the one that means server-side apply.
-    const body = bodyOf(applied, 'application/apply-patch+yaml');
+    const body = bodyOf(withoutManagedFields(object), 'application/apply-patch+yaml');
     return send({ ...requestFor('apply', 'PATCH', type, object.metadata, suffix), body, isUrgent }, signal);
   };
 
@@ -172,17 +171,6 @@ export function createCluster(connection: Connection, options: ClusterOptions): 
       closed.abort(new Error('the client was closed'));
       await transport.close();
     },
-  };
-}
-
-/** The scale subresource of every kind takes a Scale object. */
-function asScale(object: KubeObject): KubeObject {
-  const { name, namespace } = object.metadata;
-  return {
-    apiVersion: 'autoscaling/v1',
-    kind: 'Scale',
-    metadata: namespace === undefined ? { name } : { name, namespace },
-    spec: { replicas: at(object, 'spec', 'replicas') },
   };
 }
 

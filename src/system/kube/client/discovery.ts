@@ -5,8 +5,9 @@
  */
 import { arrayAt, type Fields, textAt, textsAt } from '../../../api/fields.ts';
 import { groupOf } from '../../../api/object.ts';
+import { orError } from '../../runtime/deadline.ts';
 import type { Cluster, FailedApi, ResourceType } from '../cluster.ts';
-import { KubeError } from '../errors.ts';
+import { isKubeError, KubeError } from '../errors.ts';
 import { getRequest } from './api-request.ts';
 import { malformed } from './status-error.ts';
 import type { Transport } from './transport.ts';
@@ -54,13 +55,10 @@ const groupIn = ({ apiVersion, group }: TypeQuery): string | undefined =>
 
 /** After any other response, such as a proxy's denial, the full discovery decides. @throws KubeError without one */
 async function isGroupAbsent(transport: Transport, group: string, signal: AbortSignal): Promise<boolean> {
-  try {
-    await fetchDocument(transport, `/apis/${encodeURIComponent(group)}`, 'application/json', signal);
-    return false;
-  } catch (error) {
-    if (!(error instanceof KubeError) || error.code === 'Unreachable') throw error;
-    return error.code === 'NotFound';
-  }
+  const request = fetchDocument(transport, `/apis/${encodeURIComponent(group)}`, 'application/json', signal);
+  const answer = await orError(request, KubeError);
+  if (isKubeError(answer, 'Unreachable')) throw answer;
+  return isKubeError(answer, 'NotFound');
 }
 
 /** All types in all versions: groups and versions in the server's order of preference. */

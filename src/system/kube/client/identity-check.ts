@@ -8,7 +8,7 @@ import { between, type Clock, seconds, type Tick } from '../../../domain/base/ti
 import { describeWrongCluster } from '../../../domain/executions/health/cluster-identity.ts';
 import { orAborted } from '../../runtime/deadline.ts';
 import { KubeError } from '../errors.ts';
-import { type ApiRequest, type ApiResponse, contextOf, getRequest } from './api-request.ts';
+import { type ApiRequest, type ApiResponse, getRequest } from './api-request.ts';
 import { malformed } from './status-error.ts';
 import { parseFields } from './wire.ts';
 
@@ -33,7 +33,7 @@ export function createIdentityCheck({ cluster, clock, knownUid, call }: Identity
     const response = await call(identityRequest(request), signal);
     const uid = response.kind === 'ok' ? textAt(parseFields(response.text), 'metadata', 'uid') : undefined;
     if (uid !== undefined) return uid;
-    throw malformed(contextOf(cluster, request), 'the server has no kube-system namespace to identify it by');
+    throw malformed({ cluster, ...request }, 'the server has no kube-system namespace to identify it by');
   };
   return {
     /** Discards the last answer, because the connections or the credentials have changed since. */

@@ -21,7 +21,7 @@ import { createSlots, type Slots } from '../../runtime/slots.ts';
 import { NotLeadingError } from '../controller/leader-election.ts';
 import { KubeError } from '../errors.ts';
 import type { ClientObserver } from '../observers.ts';
-import { type ApiRequest, type ApiResponse, contextOf, startHttp, toHttp } from './api-request.ts';
+import { type ApiRequest, type ApiResponse, startHttp, toHttp } from './api-request.ts';
 import {
   type ConnectionPool,
   MAX_CONNECTIONS,
@@ -97,8 +97,6 @@ export interface TransportOptions {
   readonly beforeWrite?: (request: ApiRequest) => void;
   /** Default {@link CALL_DEADLINE}. */
   readonly callDeadline?: Millis;
-  /** Default {@link LIST_DEADLINE}; for each page. */
-  readonly listDeadline?: Millis;
   /** Default {@link MAX_CONNECTIONS}. */
   readonly maxConnections?: number;
   /** Applies if the kubeconfig has no `proxy-url`. Default: a direct connection. */
@@ -174,7 +172,7 @@ async function observed<T>(
     report('OK');
     return result;
   } catch (error) {
-    const mapped = errorFromFailure(error, contextOf(cluster, request));
+    const mapped = errorFromFailure(error, { cluster, ...request });
     const isRefused = error instanceof NotLeadingError;
     report(signal.aborted || isRefused ? 'Cancelled' : mapped.code);
     signal.throwIfAborted();
@@ -217,9 +215,7 @@ async function callWithRetries(
 
 function limitOf({ options }: Caller, request: ApiRequest): Millis {
   if (request.deadline !== undefined) return request.deadline;
-  return request.verb === 'list'
-    ? (options.listDeadline ?? LIST_DEADLINE)
-    : (options.callDeadline ?? CALL_DEADLINE);
+  return request.verb === 'list' ? LIST_DEADLINE : (options.callDeadline ?? CALL_DEADLINE);
 }
 
 type Outcome =
@@ -232,7 +228,7 @@ type Outcome =
     };
 
 async function tryOnce(caller: Caller, request: ApiRequest, signal: AbortSignal): Promise<Outcome> {
-  const context = contextOf(caller.options.cluster, request);
+  const context = { cluster: caller.options.cluster, ...request };
   const { renewals } = caller;
   let answer: Awaited<ReturnType<typeof exchange>>;
   try {
@@ -334,7 +330,7 @@ function openStream(caller: Caller, request: ApiRequest, signal: AbortSignal) {
   return openWithin(caller.options.clock, limitOf(caller, request), signal, async (open) => {
     const { statusCode, body } = await sendOnce(caller, 'watches', request, open);
     if (statusCode === 200) return watched(caller, body, signal);
-    throw errorFromResponse(statusCode, await body.text(), contextOf(caller.options.cluster, request));
+    throw errorFromResponse(statusCode, await body.text(), { cluster: caller.options.cluster, ...request });
   });
 }
 
@@ -372,7 +368,7 @@ function openWebSocket(
     guardWrite(caller, request);
     const upgrade = await pool.webSocket(toHttp(connection, request, {}, bounded), protocol);
     if (upgrade.kind === 'open') return upgrade.socket;
-    const context = contextOf(options.cluster, request);
+    const context = { cluster: options.cluster, ...request };
     throw upgrade.kind === 'refused'
       ? errorFromResponse(upgrade.status, upgrade.text, context)
       : malformed(context, `the server does not support ${protocol}`);
