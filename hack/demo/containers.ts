@@ -95,9 +95,9 @@ async function automate(
     source: { addresses: [await addressOf(source.name)] },
     recovery: { addresses: [await addressOf(recovery.name)] },
   };
-  const answers = { service: 'shop/web', expect: { bodyMatches: '[1-9]' } };
+  const answers = { service: 'shop/web', expect: { bodyMatches: ', 10000 of the first 10000,' } };
   const spec = {
-    verification: { checks: [{ name: 'the shop answers', http: answers }] },
+    verification: { checks: [{ name: 'orders are there', http: answers }] },
     failover: { mode: 'Automatic' },
     dns: { records: [record], authoritativeServers: [dns.server] },
   };
