@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { toCrd } from '../../../hack/generate/crd.ts';
 import { region, run, scenario, status, type World } from '../../../test/support/cli/program.ts';
 import { anObject } from '../../../test/support/objects.ts';
+import { fieldsAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { kinds } from '../../api/v1alpha1/kinds.ts';
 import { KubeError } from '../../system/kube/errors.ts';
@@ -21,9 +22,10 @@ const lease = (renewTime: string) =>
     spec: { holderIdentity: 'antipode-7c9', leaseDurationSeconds: 15, renewTime },
   });
 
-const operator = (version: string) =>
+const operator = (version: string, args = ['--notify=[]']) =>
   anObject('Deployment', 'antipode-system/antipode', {
     metadata: { labels: { 'helm.sh/chart': 'antipode-0.2.0', 'app.kubernetes.io/version': version } },
+    spec: { template: { spec: { containers: [{ args }] } } },
   });
 
 const condition = (type: string, state: string, reason: string, message = `words of ${reason}`) => ({
@@ -166,6 +168,28 @@ describe('antipode doctor', () => {
 
     expect(code).toBe(0);
     expect(stdout).toMatch(/^warn .*operator 9\.9\.9/m);
+  });
+
+  const alerts = anObject('PrometheusRule', 'antipode-system/antipode', {
+    apiVersion: 'monitoring.coreos.com/v1',
+    metadata: { labels: { 'helm.sh/chart': 'antipode-0.2.0' } },
+  });
+  const notify = [{ name: 'chat', webhook: { url: 'https://chat.example/hook' } }];
+  const own = scenario();
+
+  it.each<[string, readonly KubeObject[], boolean]>([
+    ['nothing reports failures', [own], true],
+    ["the chart's alerts are installed", [own, alerts], false],
+    ['the scenario has its own receiver', [{ ...own, spec: { ...fieldsAt(own, 'spec'), notify } }], false],
+  ])('checks an operator without receivers if %s', async (_, objects, isWarned) => {
+    const rest = without('Deployment').filter(({ kind }) => kind !== 'DRScenario');
+
+    const { code, stdout } = await runDoctor([...rest, operator(ANTIPODE_VERSION, []), ...objects]);
+
+    expect(code).toBe(0);
+    expect(stdout.includes('warn   notifications: no receiver is told about the failures of dr/shop')).toBe(
+      isWarned,
+    );
   });
 
   it('does not pass a comparison that lacks its other side', async () => {

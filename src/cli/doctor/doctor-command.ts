@@ -17,7 +17,7 @@ import { json } from '../output/table.ts';
 import { type BundleOptions, saveBundle } from './bundle.ts';
 import { checkCrds } from './crds.ts';
 import { countErrors, type Finding, findingsText, runCheck, withoutCredentials } from './finding.ts';
-import { checkClock, checkOperators, checkVersion } from './operator.ts';
+import { checkClock, checkNotifications, checkOperators, checkVersion } from './operator.ts';
 import { checkRecoveryKey } from './recovery-key.ts';
 import { checkRegions, checkScenarios } from './regions.ts';
 
@@ -78,10 +78,12 @@ async function examineAll(
     runCheck('regions and scenarios', async () => {
       const { value, notes } = await readFacts(objective, { namespace: undefined }, signal);
       const regions = checkRegions(value.regions);
+      const notifications = () => checkNotifications(objective, namespace, value.scenarios, signal);
       return [
         ...notes.map((message): Finding => ({ state: 'Unknown', about: 'reading', message })),
         ...(value.regions.length === 0 && notes.length > 0 ? [] : regions),
         ...checkScenarios({ ...value, now: clock.now() }),
+        ...(await runCheck('notifications', notifications)),
       ].map((one) => (down.length > 0 ? asLastReported(one) : one));
     }),
   ]);

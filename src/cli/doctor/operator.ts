@@ -1,6 +1,7 @@
-/** Checks that the operator has a leader, that versions match, and that clocks agree. */
+/** Checks that the operator has a leader and reports failures, that versions match, and that clocks agree. */
 
-import { numberAt, textAt } from '../../api/fields.ts';
+import { arrayAt, numberAt, textAt, textsAt } from '../../api/fields.ts';
+import { firstFew } from '../../domain/base/first-few.ts';
 import { type Clock, elapsed, type Millis, millis, seconds } from '../../domain/base/time.ts';
 import {
   describeSilence,
@@ -9,8 +10,10 @@ import {
   shardOf,
 } from '../../domain/executions/liveness/liveness.ts';
 import { leaderClockLead, type Resource } from '../../domain/executions/liveness/signs.ts';
+import { type ScenarioObject, scenarioKeyOf } from '../../domain/records/scenario/facts.ts';
 import { SHARD_LABEL } from '../../domain/records/scenario/shards.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
+import { listOf } from '../../system/kube/requests.ts';
 import { DEPLOYMENTS } from '../../system/kube/resource-types.ts';
 import { ANTIPODE_VERSION } from '../../system/version.ts';
 import { MAX_CLOCK_SKEW, readLiveness } from '../connection/liveness.ts';
@@ -115,4 +118,23 @@ export async function checkVersion(
   return versions.every((version) => version === ANTIPODE_VERSION)
     ? [good(about, all)]
     : [{ state: 'Look', about, message: all, remedy: 'install the CLI version that matches the operator' }];
+}
+
+/** Without a receiver or the chart's alerts, only someone who looks sees a failure. @throws KubeError */
+export async function checkNotifications(
+  objective: Cluster,
+  namespace: string,
+  scenarios: readonly ScenarioObject[],
+  signal: AbortSignal,
+): Promise<readonly Finding[]> {
+  const silent = scenarios.filter(({ spec }) => spec.notify === undefined).map(scenarioKeyOf);
+  const ofChart = async (group: string, kind: string) =>
+    (await listOf(objective, { group, kind }, { namespace }, signal)).filter(isFromChart);
+  if (silent.length === 0 || (await ofChart('monitoring.coreos.com', 'PrometheusRule')).length > 0) return [];
+  const hasReceivers = (await ofChart('apps', 'Deployment'))
+    .flatMap((one) => arrayAt(one, 'spec', 'template', 'spec', 'containers'))
+    .some((container) => textsAt(container, 'args').some((text) => text.startsWith('--notify=')));
+  const message = `no receiver is told about the failures of ${firstFew(silent, 3)}`;
+  const remedy = 'set the chart value notify or prometheusRule.enabled: see docs/operate/monitoring.md';
+  return hasReceivers ? [] : [finding('Look', 'notifications', message, remedy)];
 }
