@@ -8,7 +8,6 @@ import type { KubeObject } from '../api/object.ts';
 import { ALL_SCENARIOS } from '../api/v1alpha1/dr-execution-group.ts';
 import { TEST_ANNOTATION } from '../api/v1alpha1/notification-test.ts';
 import { RUNS_IN_ANNOTATION } from '../api/v1alpha1/placement.ts';
-import { regionHealthKind } from '../api/v1alpha1/region-health.ts';
 import { storedExecution, storedPoint, storedRegion } from '../api/v1alpha1/stored.ts';
 import type { Watched } from '../controllers/deps.ts';
 import { failoverSource } from '../controllers/fence-agent/supervisor.ts';
@@ -150,7 +149,7 @@ export const triggerPolicies = (objective: Cluster, policies: WorkQueue, signal:
 
 /** The only trigger in observer mode. */
 export const triggerRegions = (objective: Cluster, regions: WorkQueue, signal: AbortSignal): Informer =>
-  watch(objective, regionHealthKind, signal, [{ of: generation, act: (key) => regions.add(keyText(key)) }]);
+  watch(objective, REGIONS, signal, [{ of: generation, act: (key) => regions.add(keyText(key)) }]);
 
 function addAll(objects: readonly KubeObject[], queue: Pick<WorkQueue, 'add'>): void {
   for (const { metadata } of objects) queue.add(keyText(metadata));

@@ -24,6 +24,7 @@ import { isPvcKey } from '../../recovery/fencing/divergence/leftover-objects.ts'
 import { KubeError } from '../../system/kube/errors.ts';
 import { ifPermitted } from '../../system/kube/requests.ts';
 import { REGIONS } from '../../system/kube/resource-types.ts';
+import { orError } from '../../system/runtime/deadline.ts';
 import { directionNotes, readScenario, type Scenario } from '../connection/read-scenario.ts';
 import type { TextFormat } from '../connection/with-objective.ts';
 import type { PolicyFile, ScenarioFile } from '../input/scenario-file.ts';
@@ -114,24 +115,21 @@ export async function validate(
   { objective }: PlanDeps,
   signal: AbortSignal,
 ): Promise<{ readonly kind: 'asked'; readonly notes: readonly string[] } | Problem> {
-  try {
-    await objective.apply(object, { fieldManager: FIELD_MANAGER, force: true, dryRun: true }, signal);
-    return { kind: 'asked', notes: [] };
-  } catch (error) {
-    if (!(error instanceof KubeError)) throw error;
-    if (error.code === 'Forbidden' && error.denial === 'rbac') {
-      const note = `the file was not validated by the API server, because you lack the permission: ${error.message}`;
-      return { kind: 'asked', notes: [note] };
-    }
-    if (error.code === 'Invalid' || error.code === 'Forbidden' || error.code === 'Malformed')
-      return problem(`the API server rejected this ${kind}: ${error.message}`);
-    // The kind exists, since reading the scenario did not fail. So the namespace must be missing.
-    if (error.code === 'NotFound')
-      return problem(
-        `${error.message}; does the namespace ${object.metadata.namespace ?? ''} exist in the objective cluster?`,
-      );
-    return problem(explainFailure(error));
+  const dryRun = objective.apply(object, { fieldManager: FIELD_MANAGER, force: true, dryRun: true }, signal);
+  const error = await orError(dryRun, KubeError);
+  if (!(error instanceof KubeError)) return { kind: 'asked', notes: [] };
+  if (error.code === 'Forbidden' && error.denial === 'rbac') {
+    const note = `the file was not validated by the API server, because you lack the permission: ${error.message}`;
+    return { kind: 'asked', notes: [note] };
   }
+  if (error.code === 'Invalid' || error.code === 'Forbidden' || error.code === 'Malformed')
+    return problem(`the API server rejected this ${kind}: ${error.message}`);
+  // The kind exists, since reading the scenario did not fail. So the namespace must be missing.
+  if (error.code === 'NotFound')
+    return problem(
+      `${error.message}; does the namespace ${object.metadata.namespace ?? ''} exist in the objective cluster?`,
+    );
+  return problem(explainFailure(error));
 }
 
 /** As it was written: the installation's store, which the operator fills in, is no difference from a file. */

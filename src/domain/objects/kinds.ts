@@ -3,8 +3,13 @@
  * which they are applied when no reference determines it.
  */
 
-import { definedFields } from '../../api/fields.ts';
-import { groupOf, type KubeObject, type ObjectRef, type OwnerReference, refKey } from '../../api/object.ts';
+import {
+  groupOf,
+  type KubeObject,
+  type ObjectRef,
+  type OwnerReference,
+  ownerKeys,
+} from '../../api/object.ts';
 import { memoize } from '../base/memoize.ts';
 
 /**
@@ -140,7 +145,5 @@ export const BINDING_KINDS: readonly string[] = ['RoleBinding', 'ClusterRoleBind
 export const RBAC_KINDS: readonly string[] = [...['Role', 'ClusterRole'].map(inRbac), ...BINDING_KINDS];
 
 /** The key of an owner in the object's own namespace. */
-export const ownerKey = (
-  { metadata: { namespace } }: KubeObject,
-  { apiVersion, kind, name }: OwnerReference,
-): string => refKey({ group: groupOf(apiVersion), kind, name, ...definedFields({ namespace }) });
+export const ownerKey = (object: KubeObject, owner: OwnerReference): string =>
+  ownerKeys(object, owner)[0] ?? '';

@@ -63,13 +63,7 @@ export type PublishRecordResult =
   /** The record cannot be published as specified. Nothing was written. */
   | { readonly kind: 'refused'; readonly message: string };
 
-export interface DnsPublisher {
-  /**
-   * Points the record's Service at the targets of the given side. Writes nothing if it is already up to date.
-   * @throws KubeError
-   */
-  announce(request: PublishRecordRequest, signal: AbortSignal): Promise<PublishRecordResult>;
-}
+export type DnsPublisher = ReturnType<typeof externalDnsPublisher>;
 
 /** A DNS record as currently published by its Service. */
 export interface PublishedRecord {
@@ -83,9 +77,10 @@ export interface PublishedRecord {
   readonly ttl?: number | undefined;
 }
 
-export function externalDnsPublisher(objective: Cluster): DnsPublisher {
-  return { announce: (request, signal) => publishRecord(objective, request, signal) };
-}
+export const externalDnsPublisher = (objective: Cluster) => ({
+  /** Points the record's Service at the targets of the given side, unless it is up to date. @throws KubeError */
+  announce: (request: PublishRecordRequest, signal: AbortSignal) => publishRecord(objective, request, signal),
+});
 
 /** Determines the targets that the record has for one side. @throws KubeError */
 export async function resolveRecord(

@@ -97,11 +97,7 @@ async function restartVms(cluster: Cluster, side: Side, signal: AbortSignal): Pr
     // If its spec has changed since, that decides whether it runs.
     if (markOf(vm) === String(vm.metadata.generation) && !pods.some((pod) => isLauncherOf(pod, vm))) {
       const instance = await cluster.get(instances, vm.metadata, signal);
-      if (
-        instance !== undefined &&
-        !['Succeeded', 'Failed'].includes(textAt(instance, 'status', 'phase') ?? '')
-      )
-        return false;
+      if (instance !== undefined && !hasTerminated(instance)) return false;
       // KubeVirt refuses to start a VM that runs once, but creates its instance if there is none.
       if (runStrategyOf(vm) !== 'Once') await startVm(cluster, vm, signal);
       else if (instance !== undefined) await removeExactly(cluster, instances, instance, signal);

@@ -16,7 +16,7 @@ import {
 } from '../../domain/base/time.ts';
 import { expiredFreezes, withUnfreezeHooks } from '../../domain/graph/kubevirt/freeze.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
-import { DeadlineExceededError, withDeadline } from '../../system/runtime/deadline.ts';
+import { DeadlineExceededError, orError, withDeadline } from '../../system/runtime/deadline.ts';
 import { describeError, type Log } from '../../system/runtime/log.ts';
 import { startHold } from './hold.ts';
 import {
@@ -132,16 +132,13 @@ async function runAfterCapture(
   } catch (error) {
     if (!signal.aborted) throw error;
   }
-  try {
-    // The capture's signal is already aborted, so this attempt needs its own.
-    const freshSignal = new AbortController().signal;
-    return await withDeadline(clock, SHUTDOWN_GRACE_PERIOD, freshSignal, (bounded) =>
-      retry(SHUTDOWN_GRACE_PERIOD, bounded, SHUTDOWN_COMMAND_TIMEOUT),
-    );
-  } catch (error) {
-    if (!(error instanceof DeadlineExceededError)) throw error;
-    return [{ kind: 'failed', message: `AfterCapture hooks: ${error.message}`, again: true }];
-  }
+  // The capture's signal is already aborted, so this attempt needs its own.
+  const attempt = withDeadline(clock, SHUTDOWN_GRACE_PERIOD, new AbortController().signal, (bounded) =>
+    retry(SHUTDOWN_GRACE_PERIOD, bounded, SHUTDOWN_COMMAND_TIMEOUT),
+  );
+  const result = await orError(attempt, DeadlineExceededError);
+  if (!(result instanceof DeadlineExceededError)) return result;
+  return [{ kind: 'failed', message: `AfterCapture hooks: ${result.message}`, again: true }];
 }
 
 const failuresIn = (outcomes: readonly HookOutcome[]): readonly string[] =>

@@ -1,9 +1,9 @@
 /**
  * Builds the outcomes for objects that the target does not accept: the cause, whether a retry can help, and the remedy.
  */
-import { arrayAt, textAt } from '../../api/fields.ts';
 import { type KubeObject, parseRefKey } from '../../api/object.ts';
 import { isSystemPermission, KUBE_SYSTEM } from '../../domain/graph/selection/cluster-supplied.ts';
+import { conditionOf } from '../../domain/objects/status.ts';
 import type { KubeError, KubeErrorCode } from '../../system/kube/errors.ts';
 import type { ApplyOutcome } from '../apply-outcome.ts';
 import type { OpenPoint } from '../engine.ts';
@@ -114,11 +114,8 @@ export const nameBeingDeleted = (key: string, found: KubeObject, cluster: string
 
 /** Lists an object's finalizers. For a namespace, adds its controller's report of the finalizers left inside it. */
 function finalizersOf(found: KubeObject): string {
-  const remaining = arrayAt(found, 'status', 'conditions')
-    .filter((condition) => textAt(condition, 'status') === 'True')
-    .filter((condition) => textAt(condition, 'type') === 'NamespaceFinalizersRemaining')
-    .map((condition) => textAt(condition, 'message') ?? '');
-  return [...(found.metadata.finalizers ?? []), ...remaining].join(', ');
+  const { status, message = '' } = conditionOf(found, 'NamespaceFinalizersRemaining') ?? {};
+  return [...(found.metadata.finalizers ?? []), ...(status === 'True' ? [message] : [])].join(', ');
 }
 
 /**

@@ -169,14 +169,10 @@ export function s3Store(spec: S3StoreSpec, deps: S3Deps): Store {
       requestWith(signal)(async (s3, options) => bodyOf(key, await s3.getObject(object, options))),
     );
   };
-  const getRange: Store['getRange'] = async (key, { offset, length }, signal) => {
-    try {
-      return await download(key, { Range: `bytes=${offset}-${offset + length - 1}` }, signal);
-    } catch (error) {
-      if (statusOf(sdkErrorOf(error)) === RANGE_NOT_SATISFIABLE) return new Uint8Array();
-      throw error;
-    }
-  };
+  const getRange: Store['getRange'] = (key, { offset, length }, signal) =>
+    download(key, { Range: `bytes=${offset}-${offset + length - 1}` }, signal).catch((error: unknown) =>
+      statusOf(sdkErrorOf(error)) === RANGE_NOT_SATISFIABLE ? new Uint8Array() : Promise.reject(error),
+    );
   const sizes: NonNullable<Store['sizes']> = async (prefix, signal) => {
     checkPrefix(prefix);
     const place = { Bucket: bucket, Prefix: folder + prefix };

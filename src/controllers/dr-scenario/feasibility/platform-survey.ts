@@ -11,7 +11,10 @@ import { hasCloudProvider } from '../../../domain/data/platform/load-balancers.t
 import { routesByHost } from '../../../domain/data/platform/needs.ts';
 import { DR_TEST_LABEL } from '../../../domain/executions/dr-test/network-policies.ts';
 import { kindName } from '../../../domain/objects/kinds.ts';
+import { LAST_APPLIED } from '../../../domain/objects/labels.ts';
 import { ROUTE_KINDS } from '../../../domain/objects/routed-hostnames.ts';
+import { withoutAnnotations } from '../../../replication/objects/normalize-platforms.ts';
+import { withoutManagedFields } from '../../../system/kube/client/wire.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { sharedClient } from '../../../system/kube/confined-cluster.ts';
 import { unlessCode } from '../../../system/kube/requests.ts';
@@ -44,14 +47,8 @@ export async function listEverywhere(
   return lists.flatMap(({ items }) => items);
 }
 
-function withoutHistory({
-  metadata: { managedFields: _managers, ...metadata },
-  ...object
-}: KubeObject): KubeObject {
-  const { 'kubectl.kubernetes.io/last-applied-configuration': _applied, ...annotations } =
-    metadata.annotations ?? {};
-  return { ...object, metadata: { ...metadata, annotations } };
-}
+const withoutHistory = (object: KubeObject): KubeObject =>
+  withoutAnnotations(withoutManagedFields(object), [LAST_APPLIED]);
 
 /** Keeps only what shows which controller serves an object. */
 export const identityOnly = ({ apiVersion, kind, metadata, spec, status }: KubeObject): KubeObject => ({

@@ -6,8 +6,7 @@ import { type KubeObject, objectKey } from '../../../api/object.ts';
 import { isOurs } from '../../../api/ownership.ts';
 import { kindOf } from '../../../domain/objects/kinds.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
-import { KubeError } from '../../../system/kube/errors.ts';
-import { retryOnConflict, unlessCode } from '../../../system/kube/requests.ts';
+import { ifPermitted, retryOnConflict, unlessCode } from '../../../system/kube/requests.ts';
 import type { Log } from '../../../system/runtime/log.ts';
 import { inParallel } from '../../../system/runtime/parallel.ts';
 import type { ApplyOutcome } from '../../apply-outcome.ts';
@@ -204,15 +203,11 @@ async function removeStandbyObjects(
     const { uid, resourceVersion } = object.metadata;
     if (uid === undefined || resourceVersion === undefined) return;
     const text = objectKey(object);
-    try {
-      if (await cluster.remove(type, object.metadata, signal, { uid, resourceVersion })) removed.push(text);
-    } catch (error) {
-      if (!(error instanceof KubeError && error.code === 'Forbidden')) throw error;
-      problems.push({
-        object: text,
-        message: `it is no longer needed but could not be deleted: ${error.message}`,
-      });
-    }
+    const remove = () => cluster.remove(type, object.metadata, signal, { uid, resourceVersion });
+    const result = await ifPermitted<boolean | string>(remove, (message) => message);
+    if (result === true) removed.push(text);
+    if (typeof result === 'string')
+      problems.push({ object: text, message: `it is no longer needed but could not be deleted: ${result}` });
   });
   return { removed: removed.toSorted(), problems };
 }

@@ -8,6 +8,7 @@ import { toRfc3339 } from '../../../domain/base/time.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { KubeError, type KubeErrorCode } from '../../../system/kube/errors.ts';
 import { sizeOf } from '../../../system/memory/object-size.ts';
+import { orError } from '../../../system/runtime/deadline.ts';
 import { scenarioKey } from '../../capture/capture-cache.ts';
 import { type Collection, collect, restoreOrderOf } from '../../capture/collect.ts';
 import { forbiddenReadWarnings } from '../../capture/reader-warnings.ts';
@@ -117,13 +118,10 @@ async function checkRecovery(
   signal: AbortSignal,
 ): Promise<readonly string[]> {
   if (recovery === undefined) return [];
-  try {
-    await checkLocation(recovery, settings, 'read', signal);
-    return [];
-  } catch (error) {
-    if (!(error instanceof KubeError && INCONCLUSIVE_ERRORS.has(error.code)) || signal.aborted) throw error;
-    return [`cannot check that Velero in ${recovery.name} can restore this point: ${error.message}`];
-  }
+  const error = await orError(checkLocation(recovery, settings, 'read', signal), KubeError, signal);
+  if (!(error instanceof KubeError)) return [];
+  if (!INCONCLUSIVE_ERRORS.has(error.code)) throw error;
+  return [`cannot check that Velero in ${recovery.name} can restore this point: ${error.message}`];
 }
 
 /**

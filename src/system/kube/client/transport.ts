@@ -97,6 +97,8 @@ export interface TransportOptions {
   readonly beforeWrite?: (request: ApiRequest) => void;
   /** Default {@link CALL_DEADLINE}. */
   readonly callDeadline?: Millis;
+  /** Default {@link LIST_DEADLINE}; for each page. */
+  readonly listDeadline?: Millis;
   /** Default {@link MAX_CONNECTIONS}. */
   readonly maxConnections?: number;
   /** Applies if the kubeconfig has no `proxy-url`. Default: a direct connection. */
@@ -215,7 +217,9 @@ async function callWithRetries(
 
 function limitOf({ options }: Caller, request: ApiRequest): Millis {
   if (request.deadline !== undefined) return request.deadline;
-  return request.verb === 'list' ? LIST_DEADLINE : (options.callDeadline ?? CALL_DEADLINE);
+  return request.verb === 'list'
+    ? (options.listDeadline ?? LIST_DEADLINE)
+    : (options.callDeadline ?? CALL_DEADLINE);
 }
 
 type Outcome =

@@ -10,7 +10,7 @@ import type { ClusterEndpoint } from '../../../api/v1alpha1/region-health.ts';
 import { type Clock, seconds } from '../../../domain/base/time.ts';
 import { knownClusterUid } from '../../../domain/executions/health/cluster-identity.ts';
 import { linkAbort, onAbort } from '../../runtime/deadline.ts';
-import { describeError, type Log } from '../../runtime/log.ts';
+import { describeError } from '../../runtime/log.ts';
 import type { RenewableCluster } from '../client/cluster-client.ts';
 import type { Connection } from '../client/kubeconfig.ts';
 import type { Cluster, ClusterAccess, Clusters, Informer } from '../cluster.ts';
@@ -27,7 +27,7 @@ import {
   unavailable,
 } from './region-access.ts';
 import { endpointConnection, endpointOf } from './region-endpoint.ts';
-import { type Login, type LoginSources, startRegionLogins } from './region-logins.ts';
+import { type Login, type LoginDeps, type LoginSources, startRegionLogins } from './region-logins.ts';
 
 export const CLOSE_GRACE = seconds(30);
 
@@ -73,18 +73,14 @@ function createRetiredClients({ clock, log }: RegionClustersDeps, stopped: Abort
   };
 }
 
-export interface RegionClustersDeps {
+export interface RegionClustersDeps extends LoginDeps {
   readonly objective: Cluster;
   /** The operator's namespace: the only one whose Secrets are read. */
   readonly namespace: string;
-  readonly clock: Clock;
-  readonly log: Log;
   /** Default: the operator has no identity for any region. */
   readonly loginSources?: LoginSources;
   /** Creates the client of a region. `name` is the name of the RegionHealth. */
   readonly connect: (connection: Connection, name: string) => RenewableCluster;
-  /** Called with the name of a RegionHealth whose access may have changed. Only enqueue here. */
-  readonly onChange: (region: string) => void;
 }
 
 export interface RegionClusters extends Clusters {

@@ -56,9 +56,10 @@ const TOLERATED_FAILURES = 2;
 /** The kubelet replaces a token when a fifth of its lifetime is left. */
 const OVERDUE_SHARE = 1 / 7;
 
-interface LoginDeps {
+export interface LoginDeps {
   readonly clock: Clock;
   readonly log: Log;
+  /** Called with the name of a RegionHealth whose access may have changed. Only enqueue here. */
   readonly onChange: (region: string) => void;
 }
 
