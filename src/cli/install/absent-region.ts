@@ -7,7 +7,6 @@ import { storedRegion } from '../../api/v1alpha1/stored.ts';
 import type { RegionAccess } from '../../domain/records/access/grant.ts';
 import type { Successor } from '../emergency/journal.ts';
 import { InstallError } from './error.ts';
-import type { Plan } from './plan.ts';
 import type { Site } from './sites.ts';
 
 export const isAbsent = (region: KubeObject): boolean => storedRegion(region).spec?.clusterRef === undefined;
@@ -30,10 +29,17 @@ export function withKnownName(
     : site;
 }
 
+interface Known {
+  readonly registered: readonly KubeObject[];
+  /** The connected regions that the command does not name. */
+  readonly otherRegions: readonly string[];
+  readonly recovered: readonly Successor[];
+}
+
 /** @returns no manifest if the region exists. @throws InstallError if the installation has a recovery cluster */
 export function planAbsent(
   source: { readonly name: string },
-  { registered, otherRegions, recovered }: Pick<Plan, 'registered' | 'otherRegions' | 'recovered'>,
+  { registered, otherRegions, recovered }: Known,
   access: RegionAccess,
 ): { readonly name: string; readonly manifest?: KubeObject } {
   const existing = registered.find((one) => isAbsent(one) && one.metadata.name !== source.name);
