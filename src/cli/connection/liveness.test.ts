@@ -61,7 +61,7 @@ describe('with a dead operator', () => {
 
   it('a waiting command reports the outage and its end once each', async () => {
     let waited = 0;
-    const course = [...Array.from({ length: 70 }, () => ({ phase: 'Running' })), { phase: 'Succeeded' }];
+    const course = [...Array.from({ length: 120 }, () => ({ phase: 'Running' })), { phase: 'Succeeded' }];
     const { cluster } = fakeCluster('objective', live, { course });
     const get: Cluster['get'] = async (type, key, signal) =>
       type.kind === 'Lease' && waited > 15_000 && waited < 45_000
