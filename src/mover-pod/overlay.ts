@@ -29,8 +29,8 @@ export async function backUpWithCopies(operation: BackupOperation, place: Backup
   const paths = [...(busy ?? place.copies.keys())];
   if (base.kind !== 'BackedUp' || paths.length === 0) return base;
   // An empty journal replaces the one that restic may have read, which SQLite would roll back into the copy.
-  const copied = [...place.copies.keys()].filter((path) => !path.endsWith('-wal'));
-  const files = Object.fromEntries(copied.map((path) => [`${path}-journal`, '']));
+  const copied = place.copies.values().filter(({ kind }) => kind === 'Database');
+  const files = Object.fromEntries(copied.map(({ database }) => [`${database}-journal`, '']));
   const parts = { base: base.snapshot, parent: undefined, paths, files };
   const added = await (busy ? saveFolders : saveOverlay)(
     { ...operation, ...parts, kind: 'BackupOverlay' },
@@ -142,8 +142,8 @@ async function buildView(
   const folders: string[] = [];
   for (const path of paths) {
     // SQLite deletes a WAL with its last connection.
-    const original = pin(copies.has(path) ? path.replace(/-wal$/, '') : path);
-    if (copies.has(path)) await create(path, original, copies.get(path));
+    const original = pin(copies.get(path)?.database ?? path);
+    if (copies.has(path)) await create(path, original, copies.get(path)?.file);
     else if (!fs.statSync(original).isDirectory()) {
       fs.writeFileSync(join(view, path), readStable(original, path));
       adopt(path, original);

@@ -51,8 +51,11 @@ interface File {
   copy?: string;
 }
 
+/** A `file` in scratch space, with the content of a SQLite file or of its WAL. */
+type LocalCopy = { readonly kind: 'Database' | 'Wal'; readonly database: string; readonly file: string };
+
 /** `copies` receives the local copies that must be stored as an overlay, by their paths on the volume. */
-export type SqlitePlace = Timing & TrialPlace & { readonly copies: Map<string, string> };
+export type SqlitePlace = Timing & TrialPlace & { readonly copies: Map<string, LocalCopy> };
 
 interface Copier {
   copy(): Promise<ResticRun>;
@@ -65,7 +68,9 @@ export async function copyWithSqlite(
   copier: Copier,
   place: SqlitePlace,
 ): Promise<SqliteOutcome & { readonly run: ResticRun }> {
-  const { volume, clock, signal } = place;
+  const { volume, clock, signal, copies } = place;
+  // A repair repeats the copy. A WAL from before that may not fit the file any more.
+  copies.clear();
   const missing = paths.find((name) => !isPlainFile(join(volume, name)));
   if (missing !== undefined) {
     const run = await copier.copy();
@@ -113,13 +118,15 @@ export async function copyWithSqlite(
       if (!hasEnded) unlockAll(files, lockEnded(limit));
       const run = await copying;
       for (const { file, isConsistent } of verdicts) file.wasTorn = !isConsistent();
-      for (const { name, wasTorn, copy } of files) if (wasTorn && copy) place.copies.set(name, copy);
+      for (const { name, wasTorn, copy } of files)
+        if (wasTorn && copy) copies.set(name, { kind: 'Database', database: name, file: copy });
       const torn = files.find(({ wasTorn, copy }) => wasTorn && !copy);
       const pause = Math.max(...pauses) > 0 && { pausedMillis: Math.max(...pauses) };
       if (run.summary === undefined || torn === undefined || pausing.length > 0 || attempt === ATTEMPTS) {
-        for (const log of logs) if (stampOf(log.path) !== log.stamp) place.copies.set(log.name, log.copy);
+        for (const log of logs) if (stampOf(log.path) !== log.stamp) copies.set(`${log.database}-wal`, log);
         return { run, ...pause, ...(torn && { problem: describeTorn(torn) }) };
       }
+      for (const { file } of logs) fs.rmSync(file);
       await copier.reread(
         paths.flatMap((name) => ['', ...JOURNALS].map((suffix) => name + suffix)),
         run,
@@ -175,15 +182,15 @@ async function copyLocally(file: File, limit: Millis, place: SqlitePlace): Promi
 
 /** Under the read transaction, the file gets no page that the WAL does not have by now. */
 function copyLog(file: File, room: number, { scratch }: SqlitePlace) {
-  const [name, path] = [`${file.name}-wal`, `${file.path}-wal`];
+  const path = `${file.path}-wal`;
   if (!file.isWal || !isLocked(file) || !isPlainFile(path)) return [];
   using pinned = pinPath(Buffer.from(path), fs.constants.O_NONBLOCK);
-  const [stamp, { size, mtime, ino }] = [stampOf(path), fs.statSync(pinned.path)];
+  const [stamp, { size, mtime }] = [stampOf(path), fs.statSync(pinned.path)];
   if (size > room) return [];
-  const copy = join(scratch, `wal-${ino}`);
+  const copy = join(fs.mkdtempSync(join(scratch, 'sqlite')), 'wal');
   fs.copyFileSync(pinned.path, copy);
   fs.utimesSync(copy, mtime, mtime);
-  return { name, path, copy, stamp };
+  return { kind: 'Wal' as const, database: file.name, file: copy, path, stamp };
 }
 
 const LOCK_IGNORED = 'its lock did not prevent that. Use storage with snapshots';

@@ -20,11 +20,11 @@ beforeAll(async () => {
 afterAll(() => fs.rmSync(home, { recursive: true }));
 
 /** Each record is a file, and then a row. */
-function application(everyMillis: number, journal = 'delete') {
+function application(everyMillis: number, journal = 'delete', name = 'app.db') {
   const [volume = '', target = '', repository = ''] = [1, 2, 3].map(() => fs.mkdtempSync(join(home, 'd')));
   const place = { path, home, repository };
-  const database = new DatabaseSync(join(volume, 'app.db'));
-  fs.chmodSync(join(volume, 'app.db'), 0o640);
+  const database = new DatabaseSync(join(volume, name));
+  fs.chmodSync(join(volume, name), 0o640);
   database.exec(`PRAGMA journal_mode=${journal}; PRAGMA synchronous=off; PRAGMA busy_timeout=${BUSY_TIMEOUT_MILLIS};
     CREATE TABLE records (n); CREATE TABLE filler AS SELECT zeroblob(6000000)`);
   const state = { written: 0, errors: [] as string[] };
@@ -41,7 +41,7 @@ function application(everyMillis: number, journal = 'delete') {
     state,
     stop: () => clearInterval(writer),
     async backUp(more: object = {}, task: object = {}): Promise<Copy> {
-      const sqlite = { paths: ['app.db'], maxLockMillis: 60_000, acceptsOverlay: true, ...more };
+      const sqlite = { paths: [name], maxLockMillis: 60_000, acceptsOverlay: true, ...more };
       const operation = { kind: 'Backup', point: 'p', owner: 'u', endedHosts: [], sqlite };
       const result = await startMover(place, operation, { volume, task }).result();
       if (result.kind !== 'BackedUp') throw new Error(JSON.stringify(result));
@@ -63,10 +63,10 @@ function application(everyMillis: number, journal = 'delete') {
       expect(await startMover(place, operation, { volume: target }).result()).toMatchObject({
         kind: 'Restored',
       });
-      expect(fs.statSync(join(target, 'app.db')).mode & 0o777).toBe(0o640);
+      expect(fs.statSync(join(target, name)).mode & 0o777).toBe(0o640);
       const hasJournal = overlay !== undefined && journal !== 'wal';
-      expect(!hasJournal || fs.statSync(join(target, 'app.db-journal')).size === 0).toBe(true);
-      const restored = new DatabaseSync(join(target, 'app.db'));
+      expect(!hasJournal || fs.statSync(join(target, `${name}-journal`)).size === 0).toBe(true);
+      const restored = new DatabaseSync(join(target, name));
       expect(restored.prepare('PRAGMA integrity_check').all()).toEqual([{ integrity_check: 'ok' }]);
       const records = restored.prepare('SELECT n FROM records').all();
       restored.close();
@@ -81,12 +81,12 @@ function application(everyMillis: number, journal = 'delete') {
 }
 
 test.each([
-  [200, 'delete'],
-  [5, 'persist'],
+  [200, 'delete', 'app.db'],
+  [5, 'persist', 'app.sqlite-wal'],
 ])(
-  'no write fails during a copy, with one every %i ms and the journal mode %s',
-  async (interval, journal) => {
-    using app = application(interval, journal);
+  'no write fails during a copy, with one every %i ms and the journal mode %s in %s',
+  async (interval, journal, name) => {
+    using app = application(interval, journal, name);
     const first = await app.backUp();
     const acknowledged = app.state.written;
     const second = await app.backUp();
@@ -94,7 +94,7 @@ test.each([
     const idle = await app.backUp();
 
     expect(app.state.errors).toEqual([]);
-    expect([second.overlay?.paths, idle.overlay]).toEqual([['app.db', 'app.db-journal'], undefined]);
+    expect([second.overlay?.paths, idle.overlay]).toEqual([[name, `${name}-journal`], undefined]);
     await app.restore(first);
     expect(await app.restore(second, first)).toBeGreaterThanOrEqual(acknowledged);
     expect(await app.restore(idle, second)).toBe(app.state.written);
