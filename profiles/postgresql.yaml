@@ -144,7 +144,15 @@ backup: |
       ask "SELECT concat_ws(',', active_pid, restart_lsn, pg_is_in_recovery()) $slot"
       current=$reply,$(ls "$wal/" | grep '\.history$' | tail -n 1)
     }
-    same_history() { identify; [ "$current" = "$first" ] || fail 'the timeline changed during the copy'; }
+    same_history() {
+      identify
+      [ "$current" = "$first" ] || fail 'the timeline changed during the copy'
+      # The folder of a new tablespace would count as other files, which are copied after the WAL.
+      for link in "$data"/pg_tblspc/*; do
+        [ ! -e "$link" ] || printf '%s\n' "$PATHS" | grep -qxF "$(readlink -f "$link")" ||
+          fail 'a tablespace was created during the copy'
+      done
+    }
     identify
     first=$current
     ask 'SELECT CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_flush_lsn() END'

@@ -62,7 +62,7 @@ export interface BackupPlace extends SqlitePlace {
 /** `omitted` has the busy folders, which the snapshot lacks. */
 type BaseResult = MoverResult & { readonly omitted?: readonly string[] };
 
-export async function backUp(operation: BackupOperation, place: BackupPlace): Promise<BaseResult> {
+export async function backUp(operation: BackupOperation, place: BackupPlace, tag = ''): Promise<BaseResult> {
   const { restic, volume } = place;
   const { replaces, reuse, busy, previous: snapshot } = operation;
   if (replaces !== undefined && replaces.fingerprint !== fingerprintOf(asSource(volume, operation.exclude)))
@@ -97,6 +97,7 @@ export async function backUp(operation: BackupOperation, place: BackupPlace): Pr
     ...skipped.map((name) => excludeOption(join(volume, name))),
     ...(operation.hasNewInodes === true ? ['--ignore-inode'] : []),
     ...(replaces === undefined ? [] : [`--tag=${REPLACES_TAG}${replaces.snapshot}`]),
+    ...(tag === '' ? [] : [`--tag=${tag}`]),
   ];
   const described = {
     sample,

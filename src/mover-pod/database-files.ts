@@ -23,7 +23,8 @@ export function databaseFilesOf(volume: string): (path: string) => boolean {
   return (path) => {
     const file = join(volume, path.replace(/-(wal|shm|journal)$/, ''));
     // SQLite would apply a log that was left behind to the restored file.
-    return isOfServer(dirname(path)) || [file, join(volume, path)].some(isSqlite) || existsSync(`${file}-wal`);
+    const isOfSqlite = [file, join(volume, path)].some(isSqlite) || existsSync(`${file}-wal`);
+    return isOfSqlite || isOfServer(dirname(path));
   };
 }
 

@@ -1,6 +1,7 @@
 /**
  * Completes a copy with a second snapshot. That has the log of a database's online backup, together with files that must
- * exist only in the copy, or the folders in which a large volume keeps changing. The application's volume is never written.
+ * exist only in the copy, or the folders in which a large volume keeps changing. A last one can have the files
+ * beside a database. The application's volume is never written.
  */
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -77,7 +78,14 @@ async function saveFolders(operation: OverlayOperation, place: BackupPlace): Pro
   return { ...moved, discard: [textAt(run.summary, 'snapshot_id') ?? []].flat() };
 }
 
+/** Only a file with another size or mtime may differ from the base, because a refresh would miss any other. */
+function saveOtherFiles({ base, omitted, ...common }: OverlayOperation, place: BackupPlace) {
+  const since = { parent: { snapshot: base, rereadSince: Infinity }, hasNewInodes: true };
+  return backUp({ ...common, ...since, kind: 'Backup', exclude: omitted }, place, OVERLAY_TAG + base);
+}
+
 export async function saveOverlay(operation: OverlayOperation, place: BackupPlace): Promise<MoverResult> {
+  if (operation.omitted !== undefined) return saveOtherFiles(operation, place);
   const { restic, volume, scratch } = place;
   using pins = new DisposableStack();
   const pin = (path: string) =>

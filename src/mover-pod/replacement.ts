@@ -24,9 +24,7 @@ export async function restoreOrReplacement(
   const { value } = await query(place.restic, ['snapshots', `--tag=${REPLACES_TAG}${operation.snapshot}`]);
   const snapshot = intactReplacement(value);
   if (snapshot === undefined) return result;
-  const again = await restore(
-    { ...operation, snapshot, overlay: undefined, base: undefined, mustBeEmpty: false, hasSeed: false },
-    place,
-  );
+  const whole = { snapshot, overlay: undefined, otherFiles: undefined, base: undefined };
+  const again = await restore({ ...operation, ...whole, mustBeEmpty: false, hasSeed: false }, place);
   return again.kind === 'Restored' ? { ...again, snapshot: operation.snapshot } : again;
 }

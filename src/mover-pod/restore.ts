@@ -6,6 +6,7 @@ import { crc32 } from 'node:zlib';
 import { numberAt } from '../api/fields.ts';
 import { firstFew } from '../domain/base/first-few.ts';
 import { isWithin } from '../domain/base/paths.ts';
+import { snapshotsOf } from '../domain/data/mover/repository.ts';
 import { WHOLE } from '../domain/data/mover/rotation.ts';
 import { failure, type MoverResult, type RestoreOperation, type Slice } from '../domain/data/mover/task.ts';
 import { applyChanges, CHANGED_MTIME_SECONDS, changesOf, markChanged } from './changes.ts';
@@ -43,20 +44,21 @@ export async function restore(operation: RestoreOperation, place: RestorePlace):
   if (found.length > 0)
     return failure('VolumeNotEmpty', `the new volume contains ${firstFew(found, 3, ', ')}`);
   const target = asTarget(volume, serverFolders);
-  const { fingerprint, reread, held, overlay } = operation;
+  const { fingerprint, reread, held, otherFiles } = operation;
   const expected = reread === undefined ? (fingerprint ?? held?.fingerprint) : undefined;
   const isIntact = expected !== undefined && expected === fingerprintOf(target);
   if (isIntact && fingerprint !== undefined)
     return { kind: 'Restored', snapshot, bytesWritten: 0, fingerprint };
   const isEmpty = topLevel(target).length === 0;
-  const changes = await changesOf(operation, isIntact, restic, target);
+  const changes = await changesOf(operation, isIntact && !otherFiles, restic, target);
   if ('reason' in changes) return changes;
   const { selection } = changes;
   if (operation.needsTrial === true && !isEmpty) {
-    const problem =
-      (await tryDownload(operation, place, selection?.folders)) ??
-      (overlay && (await tryDownload({ ...operation, snapshot: overlay.snapshot }, place)));
-    if (problem !== undefined) return problem;
+    for (const id of snapshotsOf(operation)) {
+      const folders = id === snapshot ? selection?.folders : undefined;
+      const problem = await tryDownload({ ...operation, snapshot: id }, place, folders);
+      if (problem !== undefined) return problem;
+    }
   } else if (selection === undefined && !isEmpty) {
     // A failover without the store needs the volume as it is, so nothing changes until the store has answered.
     const opened = await restic(['cat', 'snapshot', snapshot, '--no-lock'], { progress: {} });
@@ -118,32 +120,39 @@ interface Passes {
   readonly patterns?: readonly string[] | undefined;
 }
 
-/** Each snapshot leaves the paths of the other alone, so a refresh downloads only the changes of both. */
+const patternOf = (path: string): string => `/${literalPattern(path)}`;
+
+/** Each snapshot leaves the paths of the others alone, so a refresh downloads only the changes of each. */
 async function download(
-  { snapshot, overlay }: RestoreOperation,
+  { snapshot, overlay, otherFiles }: RestoreOperation,
   { batches, overwrite, patterns }: Passes,
   { root, skipped }: Volume,
   restic: Restic,
 ): Promise<ResticRun> {
   const flags = [`--target=${root}`, ...RESTORE_FLAGS];
-  const others = [...skipped, ...(overlay?.paths ?? [])].map((path) => `/${path}`);
+  const { snapshot: main, omitted } = otherFiles ?? { snapshot, omitted: [] };
+  const overlaid = overlay?.paths ?? [];
+  const others = [...skipped, ...overlaid, ...omitted];
   const only = (included: readonly string[], excluded = others) =>
-    [...included, ...excluded.map((path) => `!${literalPattern(path)}`)].map((one) => `--include=${one}`);
-  const filters = patterns === undefined ? others.map(excludeOption) : only(patterns);
-  const inOverlay = overlay?.paths.map((path) => `/${literalPattern(path)}`) ?? [];
+    [...included, ...excluded.map((path) => `!${patternOf(path)}`)].map((one) => `--include=${one}`);
+  const filters = patterns === undefined ? others.map((path) => excludeOption(`/${path}`)) : only(patterns);
+  const inDatabases = only(omitted.map(patternOf), [...skipped, ...overlaid]);
+  const inOverlay = only(overlaid.map(patternOf), []);
+  const compared = batches.length > 0 ? 'always' : overwrite;
   const passes: readonly (readonly string[])[] = [
-    ...batches.map((batch) => [snapshot, '--overwrite=always', ...only(batch)]),
+    ...batches.map((batch) => [main, '--overwrite=always', ...only(batch)]),
     ...(overlay && patterns?.length === 0
       ? []
-      : [[snapshot, '--delete', `--overwrite=${overwrite}`, ...filters]]),
-    ...(overlay ? [[overlay.snapshot, '--delete', '--overwrite=always', ...only(inOverlay, [])]] : []),
+      : [[main, '--delete', `--overwrite=${overwrite}`, ...filters]]),
+    ...(otherFiles ? [[snapshot, '--delete', `--overwrite=${compared}`, ...inDatabases]] : []),
+    ...(overlay ? [[overlay.snapshot, '--delete', '--overwrite=always', ...inOverlay]] : []),
   ];
   const from = async (index: number): Promise<ResticRun> => {
     const run = await restic(['restore', ...(passes[index] ?? []), ...flags], { progress: {} });
     if (run.code !== EXIT.ok && !lacksOnlyOwners(run)) return run;
     // If the snapshot has nothing outside its overlay, restic restores nothing, and then deletes nothing either.
     if (index === batches.length && patterns === undefined && hasNoEntries(run))
-      removeAll({ root, skipped: [...skipped, ...(overlay?.paths ?? [])] });
+      removeAll({ root, skipped: others });
     if (index === passes.length - 1) return run;
     const rest = await from(index + 1);
     const bytes = [run, rest].reduce((sum, one) => sum + (numberAt(one.summary, 'bytes_restored') ?? 0), 0);

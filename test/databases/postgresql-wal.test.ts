@@ -56,6 +56,63 @@ test('points with only the WAL restore every commit, also with plain restic afte
   expect((await series.capture()).hasNewBase).toEqual([true]);
 });
 
+test('every row has its file on the same PVC, also with plain restic', async () => {
+  await using site = await Site.create();
+  const db = await site.start(server());
+  // restic reads one of these folders before the data directory, and one after it.
+  const upload = (name: string) =>
+    `touch /data/media/${name} /data/uploads/${name}; ${psql(`INSERT INTO uploads VALUES (${name})`)}\n`;
+  await db.run(`mkdir /data/media /data/uploads; ${psql('CREATE TABLE uploads (n int)')}`);
+  await db.run(upload('0'));
+  using series = new PointSeries([db]);
+  const backUp = series.mover.backUp.bind(series.mover);
+  let count = 0;
+  series.mover.backUp = async (...pass) => {
+    const copy = await backUp(...pass);
+    await db.run(upload(`${++count}`));
+    return copy;
+  };
+  await series.capture();
+
+  const { restic, copies } = await series.capture();
+
+  const plain = { '/data': await series.mover.restoreWithRestic(restic) };
+  for (const [index, volumes] of [cloned(site, copies[0]), plain].entries()) {
+    const restored = await site.start({ ...server({ name: `db-${index + 1}` }), volumes });
+    const rows = (await restored.run(psql('SELECT n FROM uploads'))).split('\n');
+    for (const folder of ['media', 'uploads'])
+      expect(readdirSync(`${volumes['/data']}/${folder}`)).toEqual(expect.arrayContaining(rows));
+    // Only the uploads after the passes of the WAL and the files are too late.
+    expect([rows.length, await isHealthy(restored)]).toEqual([count - 1, true]);
+  }
+  const tagged = await series.mover.restic(
+    restic.repository,
+    'snapshots',
+    '--json',
+    `--tag=overlay=${restic.snapshot}`,
+  );
+  expect(JSON.parse(tagged)).toMatchObject([
+    { id: restic.overlay?.snapshot },
+    { id: restic.otherFiles?.snapshot },
+  ]);
+});
+
+test('a tablespace that is created during a copy fails it, because its folder would count as other files', async () => {
+  await using site = await Site.create();
+  const db = await site.start(server());
+  using series = new PointSeries([db]);
+  const backUp = series.mover.backUp.bind(series.mover);
+  series.mover.backUp = async (...pass) => {
+    series.mover.backUp = backUp;
+    await db.run(`mkdir /data/space; ${psql("CREATE TABLESPACE space LOCATION '/data/space'")}`);
+    return backUp(...pass);
+  };
+
+  await expect(series.capture()).rejects.toThrow('a tablespace was created');
+
+  expect((await series.capture()).hasNewBase).toEqual([true]);
+});
+
 test('a server that starts from a shortened WAL is not healthy', async () => {
   await using site = await Site.create();
   const db = await site.start(server());

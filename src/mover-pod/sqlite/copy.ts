@@ -8,6 +8,7 @@
  * - Such a file does not fit there, and a read transaction lasted. Commits wait for it, and may time out.
  *
  * A row must not be newer than the files beside it, so a WAL is copied to scratch space first, for the overlay too.
+ * If it cannot be, the outcome asks for another copy of those files.
  *
  * Source: sqlite.org/wal.html, "Concurrency" and "Read-Only Databases".
  */
@@ -106,7 +107,8 @@ export async function copyWithSqlite(
       await lockAll(pausing, place);
       const elapsed = (): number => Math.round(between(since, clock.tick()));
       const verdicts = files.map((file) => ({ file, isConsistent: observe(file) }));
-      const logs = acceptsOverlay ? files.flatMap((file) => copyLog(file, room / files.length, place)) : [];
+      const logRoom = acceptsOverlay ? room / files.length : -1;
+      const logs = files.flatMap((file) => copyLog(file, logRoom, place));
       let hasEnded = false;
       const copying = copier.copy().finally(() => (hasEnded = true));
       await waitAtMost(clock, millis(Math.max(0, limit - elapsed())), copying, signal).catch(
@@ -123,10 +125,12 @@ export async function copyWithSqlite(
       const torn = files.find(({ wasTorn, copy }) => wasTorn && !copy);
       const pause = Math.max(...pauses) > 0 && { pausedMillis: Math.max(...pauses) };
       if (run.summary === undefined || torn === undefined || pausing.length > 0 || attempt === ATTEMPTS) {
-        for (const log of logs) if (stampOf(log.path) !== log.stamp) copies.set(`${log.database}-wal`, log);
-        return { run, ...pause, ...(torn && { problem: describeTorn(torn) }) };
+        const written = logs.filter(({ path, stamp }) => stampOf(path) !== stamp);
+        for (const { copy } of written) if (copy) copies.set(`${copy.database}-wal`, copy);
+        const order = written.some(({ copy }) => !copy) && { isNewerThanFiles: true };
+        return { run, ...pause, ...order, ...(torn && { problem: describeTorn(torn) }) };
       }
-      for (const { file } of logs) fs.rmSync(file);
+      for (const { copy } of logs) if (copy) fs.rmSync(copy.file);
       await copier.reread(
         paths.flatMap((name) => ['', ...JOURNALS].map((suffix) => name + suffix)),
         run,
@@ -186,11 +190,11 @@ function copyLog(file: File, room: number, { scratch }: SqlitePlace) {
   if (!file.isWal || !isLocked(file) || !isPlainFile(path)) return [];
   using pinned = pinPath(Buffer.from(path), fs.constants.O_NONBLOCK);
   const [stamp, { size, mtime }] = [stampOf(path), fs.statSync(pinned.path)];
-  if (size > room) return [];
+  if (size > room) return { path, stamp, copy: undefined };
   const copy = join(fs.mkdtempSync(join(scratch, 'sqlite')), 'wal');
   fs.copyFileSync(pinned.path, copy);
   fs.utimesSync(copy, mtime, mtime);
-  return { kind: 'Wal' as const, database: file.name, file: copy, path, stamp };
+  return { path, stamp, copy: { kind: 'Wal' as const, database: file.name, file: copy } };
 }
 
 const LOCK_IGNORED = 'its lock did not prevent that. Use storage with snapshots';

@@ -73,7 +73,7 @@ export class DatabaseCapture {
     for (const member of this.#members)
       for (const claim of new Set(member.database.claims))
         this.#membersByClaim.getOrInsert(claim, []).push(member);
-    this.online = new OnlineBackups(this.#members, deps);
+    this.online = new OnlineBackups(this.#members, copies, deps);
     this.lastRound = Math.max(0, ...this.#plan.leads.values());
     this.#deps = deps;
   }

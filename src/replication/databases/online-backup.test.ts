@@ -96,7 +96,8 @@ async function aRegion({ detected = 'process postgres', failing = '', result = {
       data: { image: 'antipode' },
     },
   );
-  const exec: Cluster['exec'] = async (_pod, { command, input, onLine }) => {
+  const exec: Cluster['exec'] = async ({ container }, { command, input, onLine }) => {
+    if (container === 'app') return done;
     const print = (...lines: string[]) => lines.map((line) => onLine?.(line));
     print(command.includes(DETECT_SCRIPT) ? detected : '/data/db');
     if (detected === MARIADB) print('antipode-local-copy');
@@ -168,6 +169,36 @@ test('the data is copied during the backup, and the log after it while it is kep
     { kind: 'Backup', exclude: ['sub/db/wal'], during: ['Log', 'Files'] },
     { kind: 'BackupOverlay', files: { 'sub/db/label': 'start\n' }, during: ['Log'] },
   ]);
+});
+
+test('the files of a container with another subPath are copied again after the log', async () => {
+  const containers = ['db', 'app'].map((name) => ({
+    name,
+    volumeMounts: [{ name: 'data', mountPath: '/data', subPath: name === 'db' ? 'sub' : 'uploads' }],
+  }));
+  const { capture, tasks } = await aRegion({
+    user: { ...pod, spec: { ...fieldsAt(pod, 'spec'), containers } },
+  });
+
+  expect(await capture()).toMatchObject({
+    consistency: 'Application',
+    restic: {
+      snapshot: '1'.repeat(64),
+      overlay: { snapshot: '2'.repeat(64) },
+      otherFiles: { snapshot: '3'.repeat(64), omitted: ['sub/db'] },
+    },
+  });
+  expect(tasks[2]).toMatchObject({ base: '1'.repeat(64), omitted: ['sub/db'], during: [] });
+});
+
+test('the files beside a SQLite WAL that was read after them are copied again', async () => {
+  const result = { sqlite: { isNewerThanFiles: true } };
+  const { capture } = await aRegion({ detected: 'file *.db', result });
+
+  expect(await capture()).toMatchObject({
+    consistency: 'Application',
+    restic: { otherFiles: { omitted: ['sub/db', 'sub/db-wal', 'sub/db-shm', 'sub/db-journal'] } },
+  });
 });
 
 test('with a hook, the backup starts after the first pass, so that it has what the hook writes', async () => {

@@ -10,10 +10,13 @@
  * the copy of the data, their base:
  *
  *   watch the log → confirm that no other file has changed … copy the log → stop watching it
+ *
+ * A row may name a file on the database's own PVC, so such files are copied once more at the end.
  */
 
 import { sumOf } from '../../domain/base/quantity.ts';
 import { between, type Millis, millis, type Tick } from '../../domain/base/time.ts';
+import { type PvcCopies, sharesPvc } from '../../domain/data/databases/copy-plan.ts';
 import {
   BACKUP_LIMITS,
   bytesToReplay,
@@ -85,20 +88,23 @@ export function releaseLogs(kept: KeptBackups | undefined, isUnused = (_key: str
 
 export type OnlineDeps = CaptureDeps & { readonly kept?: KeptBackups | undefined; readonly rpo?: Millis };
 
+const SQLITE_SUFFIXES = ['', '-wal', '-shm', '-journal'];
+
 export class OnlineBackups {
   readonly #members: readonly MemberCapture[];
   readonly #backups: readonly Backup[];
+  readonly #pvcs: PvcCopies;
   readonly #deps: OnlineDeps;
   /** The copies that were made during a backup. */
   readonly #bases = new Map<string, PointVolume | string>();
   readonly #sqlite = new Map<string, SqliteOutcome>();
 
-  constructor(members: readonly MemberCapture[], deps: OnlineDeps) {
+  constructor(members: readonly MemberCapture[], pvcs: PvcCopies, deps: OnlineDeps) {
     this.#members = members.filter(({ canRun }) => canRun);
     this.#backups = this.#members
       .filter(({ online }) => online === 'Backup')
       .map((member) => ({ member, last: [], logged: [], added: [], state: 'new' }));
-    this.#deps = deps;
+    [this.#pvcs, this.#deps] = [pvcs, deps];
     releaseLogs(deps.kept, (key) => !this.#backups.some((backup) => this.#keyOf(backup) === key));
   }
 
@@ -163,7 +169,13 @@ export class OnlineBackups {
     const ordinary = claims.filter((claim) => !backups.some((backup) => isOn(backup, claim)));
     try {
       const passes = [this.#copyWhole(ordinary, copy), this.#complete(backups, copy, signal)];
-      return new Map((await inParallel(passes, passes.length, async (pass) => [...(await pass)])).flat());
+      const copies = new Map(
+        (await inParallel(passes, passes.length, async (pass) => [...(await pass)])).flat(),
+      );
+      const parts = [...copies].flatMap(([claim, one]) => this.#otherFiles(claim, resticOf(one)));
+      for (const [claim, result] of await copy(new Map(parts)))
+        copies.set(claim, datedAs(copies.get(claim), result));
+      return copies;
     } finally {
       const ended = this.#backups.filter((backup) => claims.some((claim) => isOn(backup, claim)));
       await Promise.all(ended.map((backup) => this.#endOrKeep(backup)));
@@ -299,6 +311,22 @@ export class OnlineBackups {
       .filter((file) => file.claim === claim);
     if (paths.length + files.length === 0) return undefined;
     return { overlay: { base, paths, files: Object.fromEntries(files.map((one) => [one.path, one.text])) } };
+  }
+
+  /** Returns no pass unless a database on this PVC was read after the files beside it. */
+  #otherFiles(claim: string, base: ResticCopy | undefined): readonly [string, OnlinePart][] {
+    const isShared = ({ member }: Backup): boolean =>
+      member.isGuarded && sharesPvc(member.database, claim, this.#pvcs.get(claim)?.users);
+    const backups = this.#backups.filter((backup) => isOn(backup, claim));
+    if (!base || !(backups.some(isShared) || this.#sqlite.get(claim)?.isNewerThanFiles)) return [];
+    const omitted = this.#membersOn(claim).flatMap(({ database, online }) =>
+      database.paths
+        // A database whose place is unknown may have the whole PVC.
+        .map((path) => locate(path, database) ?? { claim, path: '' })
+        .flatMap((place) => (place.claim === claim ? place.path : []))
+        .flatMap((path) => (online === 'Sqlite' ? SQLITE_SUFFIXES.map((end) => path + end) : path)),
+    );
+    return omitted.includes('') ? [] : [[claim, { overlay: { base, paths: [], files: {}, omitted } }]];
   }
 
   #wholeParts(claims: readonly string[]): ReadonlyMap<string, OnlinePart> {

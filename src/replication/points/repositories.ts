@@ -40,7 +40,7 @@ export async function snapshotsIn(
 /** @returns a snapshot that the copy needs and the store lacks. @throws StoreError */
 export async function missingSnapshot(
   store: Store,
-  copy: Pick<ResticCopy, 'repository' | 'snapshot' | 'overlay'>,
+  copy: Pick<ResticCopy, 'repository' | 'snapshot' | 'overlay' | 'otherFiles'>,
   signal: AbortSignal,
 ): Promise<string | undefined> {
   for (const id of snapshotsOf(copy))

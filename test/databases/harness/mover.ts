@@ -104,13 +104,14 @@ export class LocalMover {
 
   /** Refreshes the pre-filled volume. @returns its folder */
   async refresh(restic: ResticCopy): Promise<string> {
-    const { snapshot, overlay, root, repository } = restic;
+    const { snapshot, overlay, otherFiles, root, repository } = restic;
     const { volume = this.#site.volume(), restic: held } = this.#filled.get(repository) ?? {};
     const kind = 'Restore';
     const operation = {
       kind,
       snapshot,
       overlay,
+      otherFiles,
       root,
       base: held?.snapshot,
       mustBeEmpty: false,

@@ -5,7 +5,7 @@
  */
 import { execFile, execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { mkdtempSync, realpathSync, statSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, realpathSync, statSync, writeFileSync } from 'node:fs';
 import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
@@ -19,7 +19,7 @@ import {
   pathWithRestic,
   startMover,
 } from '../../../hack/harness/mover-process.ts';
-import type { MoverResult } from '../../../src/domain/data/mover/task.ts';
+import type { MoverResult, RestoreOperation } from '../../../src/domain/data/mover/task.ts';
 import { ifAccessible, walk } from '../../../src/mover-pod/files.ts';
 import {
   cheapKeyFor,
@@ -105,6 +105,22 @@ const steady = fc.array(
   { minLength: STEPS, maxLength: STEPS },
 );
 
+/** The folder `db` stands for a database. `late` edits of other files follow its copy, and then those are copied again. */
+const beside = fc.array(
+  record({
+    edits: fc.array(anyEdit, { maxLength: 3 }),
+    rows: fc.array(anyEdit, { maxLength: 2 }),
+    late: fc.oneof(none, { arbitrary: fc.array(anyEdit, { minLength: 1, maxLength: 4 }), weight: 3 }),
+    hasLog: fc.boolean(),
+    prunes: fc.constantFrom(false, false, false, false, true),
+    volume: fc.constantFrom('same', 'same', 'same', 'new', 'seeded'),
+    age: fc.constantFrom(0, 0, 0, 1, 2),
+    hasBatches: fc.constantFrom(false, false, false, true),
+    fault: fc.oneof({ arbitrary: none, weight: 8 }, kill, meanwhile),
+  }),
+  { minLength: STEPS, maxLength: STEPS },
+);
+
 /** Most changes are in one folder. */
 const busy = fc.array(
   record({
@@ -141,6 +157,7 @@ interface Point extends Extract<MoverResult, { kind: 'BackedUp' }> {
   readonly name: string;
   readonly startedAt: number;
   readonly listing: string;
+  readonly otherFiles?: RestoreOperation['otherFiles'];
 }
 
 /** What the operator records about a pre-filled volume. */
@@ -227,13 +244,16 @@ class World {
     await this.#run(this.#forget(), fault);
   }
 
-  async copy({ edits, readsAll, overlay, fault }: Omit<ValueOf<typeof copy>, 'kind'>): Promise<void> {
+  async copy(
+    { edits, readsAll, overlay, fault }: Omit<ValueOf<typeof copy>, 'kind'>,
+    log?: string[],
+  ): Promise<void> {
     for (const edit of edits) applyEdit(this.source, edit);
     const [last] = this.points;
     const [name, startedAt] = [`point-${++this.#copies}`, Date.now()];
     const sweep = { after: '', untilBytes: 0 };
     const paths =
-      typeof overlay === 'number' ? separableFolders(this.source).slice(overlay, overlay + 1) : [];
+      log ?? (typeof overlay === 'number' ? separableFolders(this.source).slice(overlay, overlay + 1) : []);
     const isKept = overlay === 'busy' && last?.overlay?.isBusy === true;
     const previous = isKept ? this.#retagged(last.snapshot, name) : last?.snapshot;
     const common = { point: name, owner: 'u', endedHosts: [hostname()] };
@@ -244,7 +264,10 @@ class World {
       parent: last && !readsAll ? { snapshot: last.snapshot, rereadSince: last.startedAt, sweep } : undefined,
       previous,
       busy: overlay === 'busy' ? { limit: 2000, ...(isKept && { last }) } : undefined,
-      reuse: paths.length === 0 ? { digest: isKept || !last?.overlay ? last?.digest : undefined } : undefined,
+      reuse:
+        paths.length === 0 && log === undefined
+          ? { digest: isKept || !last?.overlay ? last?.digest : undefined }
+          : undefined,
     };
     const result = await this.#run(operation, fault, { volume: this.source, environment: SMALL_PACKS });
     if (result?.kind !== 'BackedUp') return;
@@ -261,6 +284,19 @@ class World {
     this.points.unshift({ ...result, name: tag, startedAt, listing: listTree(this.source) });
   }
 
+  /** Adds the files beside `db` to the newest point, as they are now. */
+  async copyOtherFiles(): Promise<void> {
+    const [point] = this.points;
+    assert(point !== undefined);
+    const omitted = ['db'];
+    const common = { kind: 'BackupOverlay', point: point.name, owner: 'u', endedHosts: [hostname()] };
+    const operation = { ...common, base: point.snapshot, paths: [], files: {}, omitted };
+    const added = await this.#run(operation, undefined, { volume: this.source });
+    assert(added?.kind === 'BackedUp');
+    const otherFiles = { snapshot: added.snapshot, omitted };
+    this.points[0] = { ...point, otherFiles, listing: listTree(this.source) };
+  }
+
   /** @returns the listings to compare, if the mover reports the volume as restored */
   async refresh(request: Omit<ValueOf<typeof refresh>, 'kind' | 'age'> & { readonly age: number }) {
     const { damage, reread, trial, hasBatches, fault } = request;
@@ -271,12 +307,13 @@ class World {
     else if (damage)
       applyEdit(this.volume.root, { ...damage, ...('keepsTime' in damage && { keepsTime: false }) });
     const { volume } = this;
-    const { snapshot, overlay, root } = point;
+    const { snapshot, overlay, otherFiles, root } = point;
     const isHeld = volume.holds === snapshot;
     const operation = {
       kind: isHeld && overlay === undefined ? 'Compare' : 'Restore',
       snapshot,
       overlay,
+      otherFiles,
       held: volume.held,
       root,
       base: volume.holds,
@@ -300,7 +337,7 @@ class World {
     );
     if (result?.kind !== 'Restored') return undefined;
     [volume.holds, volume.fingerprint] = [snapshot, result.fingerprint];
-    volume.held = { fingerprint: result.fingerprint, paths: overlay?.paths ?? [] };
+    if (!otherFiles) volume.held = { fingerprint: result.fingerprint, paths: overlay?.paths ?? [] };
     const entries = walk({ root: volume.root, skipped: [] });
     const isSelective = !isHeld && entries.some(({ stats }) => stats.ctimeMs < startedAt);
     return { volume: listTree(volume.root), source: point.listing, isSelective };
@@ -384,6 +421,33 @@ test.for(someSeeds(1 / 4))(
       await world.copy({ ...plain, fault });
       if (prunes) await world.prune({ keeps: 0, fault: undefined });
       const restored = await world.refresh({ ...PLAIN, age, volume, trial: 'listed' });
+      expect(restored?.volume, `round ${index}: ${JSON.stringify(rounds[index])}`).toBe(restored?.source);
+    }
+    execFileSync('rm', ['-rf', world.home]);
+  },
+);
+
+test.for(someSeeds(1 / 2))(
+  'a database is restored as it was copied, and the files beside it as they were later, with seed %i',
+  async (seed) => {
+    const [rounds = []] = await fc.sample(fc.noBias(beside), { seed, numRuns: 1 });
+    const world = new World();
+    const [data, files] = [join(world.source, 'db/data'), join(world.source, 'files')];
+    for (const folder of [data, files]) writeSmallTree(folder);
+    mkdirSync(join(world.source, 'db/log'));
+    const plain = { edits: [], readsAll: false, overlay: undefined, fault: undefined };
+
+    for (const [index, { edits, rows, late, hasLog, prunes, ...round }] of rounds.entries()) {
+      for (const edit of edits) applyEdit(files, edit);
+      for (const edit of rows) applyEdit(data, edit);
+      writeFileSync(join(world.source, 'db/log/segment'), `${index}`);
+      await world.copy(plain, hasLog ? ['db/log'] : []);
+      // A late change that keeps the size and the time is left to the next point.
+      for (const edit of late ?? [])
+        applyEdit(files, { ...edit, ...('keepsTime' in edit && { keepsTime: false }) });
+      if (late) await world.copyOtherFiles();
+      if (prunes) await world.prune({ keeps: 1, fault: undefined });
+      const restored = await world.refresh({ ...PLAIN, ...round, trial: 'listed' });
       expect(restored?.volume, `round ${index}: ${JSON.stringify(rounds[index])}`).toBe(restored?.source);
     }
     execFileSync('rm', ['-rf', world.home]);

@@ -6,13 +6,13 @@ import { DatabaseSync } from 'node:sqlite';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { ADD_ON_TIMEOUT_MS } from '../../../hack/harness/add-on.ts';
 import { pathWithRestic, startMover } from '../../../hack/harness/mover-process.ts';
-import type { MoverResult } from '../../../src/domain/data/mover/task.ts';
+import type { MoverResult, RestoreOperation } from '../../../src/domain/data/mover/task.ts';
 
 /** Starting restic takes longer. */
 const BUSY_TIMEOUT_MILLIS = 500;
 const home = fs.mkdtempSync(join(tmpdir(), 'antipode-sqlite-'));
 let path: string;
-type Copy = Extract<MoverResult, { kind: 'BackedUp' }>;
+type Copy = Extract<MoverResult, { kind: 'BackedUp' }> & Pick<RestoreOperation, 'otherFiles'>;
 
 beforeAll(async () => {
   path = await pathWithRestic();
@@ -48,13 +48,25 @@ function application(everyMillis: number, journal = 'delete', name = 'app.db') {
       expect(result.sqlite?.problem).toBeUndefined();
       return result;
     },
+    async withOtherFiles(copy: Copy): Promise<Copy> {
+      const omitted = ['', '-wal', '-shm', '-journal'].map((suffix) => name + suffix);
+      const common = { kind: 'BackupOverlay', point: 'p', owner: 'u', endedHosts: [], paths: [], files: {} };
+      const result = await startMover(
+        place,
+        { ...common, base: copy.snapshot, omitted },
+        { volume },
+      ).result();
+      if (result.kind !== 'BackedUp') throw new Error(JSON.stringify(result));
+      return { ...copy, otherFiles: { snapshot: result.snapshot, omitted } };
+    },
     /** Refreshes one volume. @returns the number of its records */
-    async restore({ snapshot, overlay, root }: Copy, base?: Copy): Promise<number> {
+    async restore({ snapshot, overlay, otherFiles, root }: Copy, base?: Copy): Promise<number> {
       const kind = 'Restore';
       const operation = {
         kind,
         snapshot,
         overlay,
+        otherFiles,
         root,
         base: base?.snapshot,
         mustBeEmpty: false,
@@ -114,6 +126,19 @@ test('in WAL mode, every restored row has its file, and nothing is locked', asyn
   expect(await app.restore(idle, second)).toBe(app.state.written);
   expect([app.state.errors, second.sqlite]).toEqual([[], {}]);
   expect([second.overlay?.paths, idle.overlay]).toEqual([['app.db-wal'], undefined]);
+});
+
+test('a WAL that does not fit in scratch space asks for the other files again, and every row then has its file', async () => {
+  using app = application(5, 'wal');
+  const first = await app.withOtherFiles(await app.backUp({}, { scratchBytes: 1000 }));
+  const second = await app.withOtherFiles(await app.backUp({}, { scratchBytes: 1000 }));
+  app.stop();
+  const idle = await app.backUp({}, { scratchBytes: 1000 });
+
+  expect([second.sqlite, second.overlay, idle.sqlite]).toEqual([{ isNewerThanFiles: true }, undefined, {}]);
+  await app.restore(first);
+  await app.restore(second, first);
+  expect(await app.restore(idle, second)).toBe(app.state.written);
 });
 
 test.each([

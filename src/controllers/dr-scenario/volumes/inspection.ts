@@ -7,6 +7,7 @@ import { MAX_DAMAGED_CLAIMS, type PointStatus } from '../../../api/v1alpha1/dr-s
 import { firstFew } from '../../../domain/base/first-few.ts';
 import { between, minutes, type Tick } from '../../../domain/base/time.ts';
 import { mayLackBlocks, OMITTED_BLOCKS } from '../../../domain/data/mover/block-copy.ts';
+import { snapshotsOf } from '../../../domain/data/mover/repository.ts';
 import type { RepositoryHealth } from '../../../domain/data/mover/repository-health.ts';
 import { wasVerified } from '../../../domain/data/points/point-data.ts';
 import { pvcNameFromKey } from '../../../domain/data/volumes/unprotected.ts';
@@ -29,7 +30,7 @@ interface Request extends IntegrityRequest {
   readonly listingOccasion: string;
 }
 
-interface Copy extends Pick<ResticCopy, 'repository' | 'snapshot' | 'overlay'> {
+interface Copy extends Pick<ResticCopy, 'repository' | 'snapshot' | 'overlay' | 'otherFiles'> {
   readonly claim: string;
   /** Its time, if it relies on changed block tracking. */
   readonly trackedAt?: number | undefined;
@@ -117,7 +118,7 @@ async function inspect(
     const copies = last.get(digest) ?? (await copiesIn(store, name, signal));
     if (copies === undefined) continue;
     const inspected: InspectedCopy[] = [];
-    for (const { claim, repository, snapshot, overlay, trackedAt } of copies) {
+    for (const { claim, repository, snapshot, overlay, otherFiles, trackedAt } of copies) {
       const key = `${store.location} ${repository}`;
       const found = repositories.get(key) ?? {
         health: unlessForgotten(
@@ -131,18 +132,9 @@ async function inspect(
         },
       };
       repositories.set(key, found);
-      inspected.push({
-        claim,
-        repository,
-        snapshot,
-        overlay,
-        trackedAt,
-        ...found,
-        damage:
-          damageOf(snapshot, found) ??
-          (overlay && damageOf(overlay.snapshot, found)) ??
-          (mayLackBlocks(trackedAt, found.health.omissions) ? OMITTED_BLOCKS : undefined),
-      });
+      const copy = { claim, repository, snapshot, overlay, otherFiles, trackedAt };
+      const omission = mayLackBlocks(trackedAt, found.health.omissions) ? OMITTED_BLOCKS : undefined;
+      inspected.push({ ...copy, ...found, damage: damageOf(copy, found) ?? omission });
     }
     inspection.set(digest, inspected);
   }
@@ -169,14 +161,13 @@ async function copiesIn(
 
 const FIND_CAUSE = 'Check the bucket for lifecycle rules and other writers';
 
-function damageOf(snapshot: string, { health: { damage, isLost }, listing }: Repository): string | undefined {
+function damageOf(copy: Copy, { health: { damage, isLost }, listing }: Repository): string | undefined {
   if (isLost === true)
     return `its repository can no longer be opened (${damage}), so new copies go to another one. ${FIND_CAUSE}`;
   if (damage !== undefined)
     return `its repository is damaged (${damage}), and the next capture repairs it from the source. ${FIND_CAUSE}`;
-  return listing.snapshots.includes(snapshot)
-    ? undefined
-    : `its snapshot ${snapshot.slice(0, 8)} was deleted or could not be repaired. ${FIND_CAUSE}`;
+  const lost = snapshotsOf(copy).find((snapshot) => !listing.snapshots.includes(snapshot));
+  return lost && `its snapshot ${lost.slice(0, 8)} was deleted or could not be repaired. ${FIND_CAUSE}`;
 }
 
 /**

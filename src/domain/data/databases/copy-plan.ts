@@ -11,7 +11,7 @@ import type { DatabaseProfile } from '../../../api/v1alpha1/dr-scenario-database
 import { type Millis, millis, minutes, parseDuration, seconds } from '../../base/time.ts';
 import { type ConsistencyGroup, isHealthy, isPrimaryUnknown, type Member } from './consistency-groups.ts';
 import { isDoneByMover, locate } from './online-backup.ts';
-import { type Mount, mountAt } from './recognise.ts';
+import { type Candidate, candidatesIn, type Mount, mountAt } from './recognise.ts';
 
 /** `snapshots`: the CSI snapshots that the capture takes itself. `copies`: what replication methods do after that. */
 export type Stage = 'snapshots' | 'copies';
@@ -44,6 +44,15 @@ export interface LockableMember extends Member {
   /** Where its container has the data, and its mounts. */
   readonly paths?: readonly string[];
   readonly volumes?: readonly Mount[];
+}
+
+/** Whether the PVC has other files than those of this member, or another container may write some. */
+export function sharesPvc(member: LockableMember, claim: string, users: readonly KubeObject[] = []): boolean {
+  const own = (member.volumes ?? []).filter((mount) => mount.claim === claim).map(({ subPath }) => subPath);
+  const isForeign = ({ pod, volumes }: Candidate): boolean =>
+    pod !== member.target.name || volumes.some((one) => one.claim === claim && !own.includes(one.subPath));
+  const writers = users.flatMap((pod) => candidatesIn(pod, new Set([claim])));
+  return member.hasOtherFiles === true || writers.some(isForeign);
 }
 
 /** Whether one snapshot, of a PVC or of a group, has all these PVCs. */

@@ -80,21 +80,22 @@ export function parseAddedFiles(lines: readonly string[]): ReadonlyMap<string, s
   return files;
 }
 
-export interface OverlayRequest extends Pick<OverlayOperation, 'paths' | 'files'> {
+export interface OverlayRequest extends Pick<OverlayOperation, 'paths' | 'files' | 'omitted'> {
   /** The copy that it completes. */
   readonly base: ResticCopy;
 }
 
 /** The result never counts as unchanged, or a pre-filled volume would keep the log of an earlier copy. */
 export function withOverlay(
-  { base: { sameAs: _sameAs, ...base }, paths, files }: OverlayRequest,
+  { base: { sameAs: _sameAs, ...base }, paths, files, omitted }: OverlayRequest,
   { snapshot, bytes, bytesUploaded }: Pick<ResticCopy, 'snapshot' | 'bytes' | 'bytesUploaded'>,
   millis: number,
 ): ResticCopy {
   return {
     ...base,
-    overlay: { snapshot, paths: [...paths, ...Object.keys(files)] },
-    bytes: base.bytes + bytes,
+    ...(omitted === undefined
+      ? { overlay: { snapshot, paths: [...paths, ...Object.keys(files)] }, bytes: base.bytes + bytes }
+      : { otherFiles: { snapshot, omitted } }),
     bytesUploaded: base.bytesUploaded + bytesUploaded,
     ...(base.millis !== undefined && { millis: base.millis + millis }),
   };

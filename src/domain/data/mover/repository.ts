@@ -119,11 +119,10 @@ export const repositoryPassword = (recoveryKey: string, repository: string): str
 export const KEY_HINT = 'fff';
 
 /** The snapshots that a restore of this copy needs. */
-export const snapshotsOf = ({
-  snapshot,
-  overlay,
-}: Pick<RestoreOperation, 'snapshot' | 'overlay'>): readonly string[] =>
-  overlay === undefined ? [snapshot] : [snapshot, overlay.snapshot];
+export const snapshotsOf = (copy: CopySnapshots): readonly string[] =>
+  [copy, copy.overlay, copy.otherFiles].flatMap((part) => part?.snapshot ?? []);
+
+export type CopySnapshots = Pick<RestoreOperation, 'snapshot' | 'overlay' | 'otherFiles'>;
 
 export type AbandonedLocks = Pick<BackupOperation, 'endedHosts' | 'earlierLocks'>;
 

@@ -32,7 +32,7 @@ import { LIFETIME } from './waiting.ts';
 
 export interface StagingGoal
   extends FillGoal,
-    Pick<ResticCopy, 'sameAs' | 'overlay' | 'bytes' | 'sample' | 'excludedPaths'> {
+    Pick<ResticCopy, 'sameAs' | 'overlay' | 'otherFiles' | 'bytes' | 'sample' | 'excludedPaths'> {
   /**
    * Refresh: hold the snapshot, in the background. Compare: the same for a planned move, if there is a volume.
    * HandOver: hold it, and be reserved for `claim`.

@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import {
   contentSample,
+  otherFiles,
   overlay,
   rootDirectory,
   snapshotId,
@@ -80,7 +81,11 @@ const sqliteFiles = z.object({
 export type SqliteFiles = z.infer<typeof sqliteFiles>;
 
 /** Without `problem`, the copies of all SQLite files are consistent. */
-const sqliteOutcome = z.object({ problem: z.string().optional(), pausedMillis: z.int().optional() });
+const sqliteOutcome = z.object({
+  problem: z.string().optional(),
+  pausedMillis: z.int().optional(),
+  isNewerThanFiles: z.boolean().optional(),
+});
 export type SqliteOutcome = z.infer<typeof sqliteOutcome>;
 
 const backup = z.object({
@@ -153,6 +158,8 @@ const backupOverlay = backup
     paths: z.array(volumePath),
     /** The text of files that exist only in the copy. */
     files: z.record(volumePath, z.string()),
+    /** Instead of those, it has the whole volume without these paths. */
+    omitted: z.array(z.string()).optional(),
   });
 export type OverlayOperation = z.infer<typeof backupOverlay>;
 
@@ -163,6 +170,7 @@ const restore = z.object({
   kind: z.enum(['Restore', 'Compare']),
   snapshot: snapshotId,
   overlay: overlay.optional(),
+  otherFiles: otherFiles.optional(),
   root: rootDirectory,
   /** The snapshot that the volume was last made equal to. Absent: its content is unknown. */
   base: snapshotId.optional(),

@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { parseJson } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { type Instant, instant, type Millis, millis, minutes } from '../../base/time.ts';
-import { contentSample, overlay } from '../../objects/point-format/copy-records.ts';
+import { contentSample, otherFiles, overlay } from '../../objects/point-format/copy-records.ts';
 import type { ResticCopy } from '../../objects/point-format/point.ts';
 import { diskFormat } from './disk-format.ts';
 import { FILLING_ANNOTATION, HOLDS_ANNOTATION } from './fill-journal.ts';
@@ -29,6 +29,7 @@ const volumeEvidence = z.object({
       fingerprint: z.string(),
       sameAs: z.string().optional(),
       overlay: overlay.optional(),
+      otherFiles: otherFiles.optional(),
       disk: diskFormat.optional(),
       differsFromSource: z.boolean().optional(),
       /** A recovery point that has the snapshot. */
@@ -123,7 +124,7 @@ export function sliceToReread(
 export function afterRestored(
   before: VolumeEvidence,
   { snapshot, fingerprint, reread, disk, differsFromSource }: Extract<MoverResult, { kind: 'Restored' }>,
-  { bytes, sample, ...goal }: Content & Pick<ResticCopy, 'bytes' | 'sample' | 'overlay'>,
+  { bytes, sample, ...goal }: Content & Pick<ResticCopy, 'bytes' | 'sample' | 'overlay' | 'otherFiles'>,
   ranFor: Millis = millis(0),
 ): VolumeEvidence {
   // The Pod may have been started for another snapshot.
@@ -134,6 +135,7 @@ export function afterRestored(
     ...(goal.snapshot === snapshot && {
       ...(goal.sameAs !== undefined && { sameAs: goal.sameAs }),
       ...(goal.overlay && { overlay: goal.overlay }),
+      ...(goal.otherFiles && { otherFiles: goal.otherFiles }),
       ...(goal.point !== undefined && { point: goal.point }),
       ...(sample && { summary: { sample, bytes } }),
     }),
@@ -156,6 +158,8 @@ export function heldState(
 ): RestoreOperation['held'] {
   // The summary and the overlay are recorded together.
   if (isTrusted !== true || equal?.summary === undefined || equal.snapshot !== base) return undefined;
+  // Its files differ from those of `base` in unknown places.
+  if (equal.otherFiles !== undefined) return undefined;
   return { fingerprint: equal.fingerprint, paths: equal.overlay?.paths ?? [] };
 }
 

@@ -22,10 +22,14 @@ import {
   seconds,
   toRfc3339,
 } from '../../base/time.ts';
-import { type LockableMember, onlineMethodOf, type PvcCopy } from '../../data/databases/copy-plan.ts';
+import {
+  type LockableMember,
+  onlineMethodOf,
+  type PvcCopy,
+  sharesPvc,
+} from '../../data/databases/copy-plan.ts';
 import { keepsLogs } from '../../data/databases/online-backup.ts';
 import { builtIn } from '../../data/databases/profiles.ts';
-import { candidatesIn } from '../../data/databases/recognise.ts';
 import { isLiveCopyAllowed, pvcNameFromKey } from '../../data/volumes/unprotected.ts';
 import type { PointVolume, SlowSnapshots } from '../../objects/point-format/point.ts';
 import { shortestRpo } from './capture-schedule.ts';
@@ -140,14 +144,7 @@ function hasOnlyDatabases(
   if (member === undefined || other !== undefined || member.hasOtherFiles === true) return false;
   // A SQLite database has up to two files beside its own.
   if (onlineMethodOf(member, copies) === 'Sqlite') return files <= 3 * (member.paths?.length ?? 0);
-  const folders = users
-    .flatMap((pod) => candidatesIn(pod, new Set([claim])))
-    .flatMap(({ pod, volumes }) => volumes.map((mount) => ({ pod, ...mount })))
-    .filter((mount) => mount.claim === claim);
-  const isOwn = ({ pod, subPath }: (typeof folders)[number]): boolean =>
-    pod === member.target.name &&
-    (member.volumes ?? []).some((own) => own.claim === claim && own.subPath === subPath);
-  return folders.every(isOwn);
+  return !sharesPvc(member, claim, users);
 }
 
 /** @returns why a direct read cannot stand in for a snapshot */

@@ -43,6 +43,9 @@ export const overlay = z.object({
   isBusy: z.literal(true).optional(),
 });
 
+/** A later snapshot of everything but the `omitted` paths of databases, so that each of their rows has its file. */
+export const otherFiles = z.object({ snapshot: snapshotId, omitted: z.array(volumePath).min(1) });
+
 export const SAMPLE_SIZE = 32;
 
 /** A small summary of a volume's files, with which two of its copies can be compared without reading them. */

@@ -11,7 +11,7 @@ import {
   preparedBy,
   uncopiedData,
 } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
-import { blockCopy, contentSample, overlay, rootDirectory } from './copy-records.ts';
+import { blockCopy, contentSample, otherFiles, overlay, rootDirectory } from './copy-records.ts';
 import { podGroup } from './pod-record.ts';
 
 /**
@@ -111,6 +111,7 @@ export const resticCopy = z.object({
   snapshot: z.string().regex(/^[0-9a-f]{64}$/),
   /** Busy folders, or the log of a database's online backup. The database refuses to start from `snapshot` alone. */
   overlay: overlay.optional(),
+  otherFiles: otherFiles.optional(),
   /**
    * If later copies may add only a log to the files of `snapshot`: the digest of those that no log restores, when they
    * were read (epoch milliseconds), and how much log a recovery replays beyond the end of their backup.

@@ -187,7 +187,7 @@ export function backUp(
           };
     const isSame =
       result.isUnchanged === true &&
-      parent?.restic.overlay === undefined &&
+      (parent?.restic.overlay ?? parent?.restic.otherFiles) === undefined &&
       isDeepStrictEqual(root, parent?.restic.root);
     if (isReused && survey.state !== undefined) waiting?.confirmed.add(survey.state);
     const { digest } = result;
@@ -351,6 +351,7 @@ export function fileOperation(request: FileRequest, now: Instant) {
     ...overlay,
     kind: 'BackupOverlay' as const,
     base: overlay.base.snapshot,
+    omitted: overlay.omitted && [...overlay.omitted, ...exclude],
     parent: parent && {
       snapshot: (parent.restic.overlay ?? parent.restic).snapshot,
       rereadSince: parent.instant - MMAP_WINDOW,

@@ -5,7 +5,7 @@
 
 import { type Instant, seconds } from '../../../../domain/base/time.ts';
 import { mayLackBlocks } from '../../../../domain/data/mover/block-copy.ts';
-import { REPOSITORIES } from '../../../../domain/data/mover/repository.ts';
+import { type CopySnapshots, REPOSITORIES } from '../../../../domain/data/mover/repository.ts';
 import type { RepositoryHealth } from '../../../../domain/data/mover/repository-health.ts';
 import { afterSlice, firstRotation, WHOLE } from '../../../../domain/data/mover/rotation.ts';
 import { type FailureReason, failure, type MoverFailure } from '../../../../domain/data/mover/task.ts';
@@ -66,9 +66,8 @@ const AMBIGUOUS: ReadonlySet<FailureReason> = new Set([
 
 export interface FailedWork {
   readonly repository: string;
-  /** The snapshot that the Pod read, if any, and its overlay. */
-  readonly snapshot?: string;
-  readonly overlay?: ResticCopy['overlay'];
+  /** What the Pod read, if it restored a copy. */
+  readonly copy?: CopySnapshots;
   /** Damage that a Pod saw before the last repair is not recorded. */
   readonly startedAt: Instant;
 }
@@ -84,7 +83,7 @@ export async function diagnose(
   mover: MoverDeps,
   signal: AbortSignal,
 ): Promise<MoverFailure> {
-  const { repository, snapshot, overlay, startedAt } = work;
+  const { repository, copy, startedAt } = work;
   const { store, log } = mover;
   let cause = failed;
   try {
@@ -92,8 +91,8 @@ export async function diagnose(
       if (await lacksConfigOrKey(store, repository, signal))
         cause = failure('RepositoryLost', `the config or key of ${repository} is missing or damaged`);
       // That needs no repair.
-      else if (snapshot !== undefined) {
-        const missing = await missingSnapshot(store, { repository, snapshot, overlay }, signal);
+      else if (copy !== undefined) {
+        const missing = await missingSnapshot(store, { ...copy, repository }, signal);
         if (missing !== undefined)
           return failure('RepositoryDamaged', `snapshot ${missing.slice(0, 8)} is missing`);
       }

@@ -145,9 +145,9 @@ export async function recordInJournal(
   // Nothing was written, so the next attempt must refuse those files too.
   if (result.reason === 'VolumeNotEmpty') await annotate({ [FILLING_ANNOTATION]: null });
   const snapshot = staged.metadata.annotations?.[FILLING_ANNOTATION] ?? restic.snapshot;
-  const overlay = snapshot === restic.snapshot ? restic.overlay : undefined;
+  const copy = snapshot === restic.snapshot ? restic : { snapshot };
   const startedAt = instant(evidence.startedAt ?? 0);
-  return diagnose(result, { repository: restic.repository, snapshot, overlay, startedAt }, mover, signal);
+  return diagnose(result, { repository: restic.repository, copy, startedAt }, mover, signal);
 }
 
 async function recordSuccess(

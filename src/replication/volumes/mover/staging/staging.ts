@@ -50,12 +50,13 @@ import { conflictsWithOthers, hasNoRoom, isOutOfReach, mayGetNode } from './volu
 
 export function goalOf(staging: Staging): StagingGoal {
   const { restic, purpose, reread, claim, insteadOf, point, lastGood, isOnlyCopy, copiedAt } = staging;
-  const { snapshot, sameAs, overlay, bytes, sample, excludedPaths } = restic;
+  const { snapshot, sameAs, overlay, otherFiles, bytes, sample, excludedPaths } = restic;
   return {
     purpose,
     snapshot,
     sameAs,
     overlay,
+    otherFiles,
     bytes,
     sample,
     excludedPaths,

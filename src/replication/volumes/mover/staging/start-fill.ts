@@ -10,6 +10,7 @@ import {
   HOLDS_ANNOTATION,
 } from '../../../../domain/data/mover/fill-journal.ts';
 import { type PodRequest, startOfTask } from '../../../../domain/data/mover/pod.ts';
+import { snapshotsOf } from '../../../../domain/data/mover/repository.ts';
 import { heldContent } from '../../../../domain/data/mover/set-aside.ts';
 import type { StagingAction } from '../../../../domain/data/mover/staging-action.ts';
 import { type MoverTask, type RestoreOperation, TINY } from '../../../../domain/data/mover/task.ts';
@@ -194,14 +195,15 @@ async function launch(
     });
   const operation: RestoreOperation = {
     ...common,
-    kind: base === snapshot && restic.overlay === undefined ? 'Compare' : 'Restore',
+    kind: base === snapshot && snapshotsOf(restic).length === 1 ? 'Compare' : 'Restore',
     overlay: restic.overlay,
+    otherFiles: restic.otherFiles,
     root,
     base: base !== snapshot && isTiny(restic) ? undefined : base,
     held: heldState(evidence, base),
     // A planned move still has its source, and its application may be down.
     needsTrial: heldContent(staged) !== undefined && staging.isPlannedMove !== true,
-    isTiny: restic.overlay === undefined && isTiny(restic),
+    isTiny: snapshotsOf(restic).length === 1 && isTiny(restic),
     files: restic.sample?.files,
     needsAllPacks: staging.purpose === 'Refresh',
     mustBeEmpty: isFirstAttempt || !hasVolume(staged),
