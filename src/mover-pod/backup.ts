@@ -36,6 +36,7 @@ import {
   failureOf,
   haveSameTree,
   isVanished,
+  linesOf,
   type Restic,
   type ResticRun,
   type RunOptions,
@@ -343,7 +344,6 @@ async function rewritten(restic: Restic, parent: string, patternFile: string): P
   if (code !== EXIT.ok || !wasFound) return undefined;
   if (saved === undefined) return parent;
   // restic prints only the beginning of the ID.
-  const ids: string[] = [];
-  await restic(['list', 'snapshots', '--no-lock', '--quiet'], { onLine: (id) => ids.push(id) });
+  const { lines: ids } = await linesOf(restic, ['list', 'snapshots', '--quiet']);
   return ids.find((id) => saved !== undefined && id.startsWith(saved));
 }

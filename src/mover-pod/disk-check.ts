@@ -18,12 +18,10 @@ export function checkDisk(root: string): void {
 }
 
 function unlessUnsupported(path: string | Buffer, flags: number, use: (descriptor: number) => void): void {
-  let descriptor: number | undefined;
+  using open = new DisposableStack();
   try {
-    use((descriptor = openSync(path, constants.O_RDONLY | flags)));
+    use(open.adopt(openSync(path, constants.O_RDONLY | flags), closeSync));
   } catch (error) {
     if (!hasCode(error, 'EINVAL', 'ENOTSUP', 'EPERM', 'EACCES')) throw error;
-  } finally {
-    if (descriptor !== undefined) closeSync(descriptor);
   }
 }

@@ -8,7 +8,7 @@
  */
 import { at, textAt } from '../api/fields.ts';
 import { type AbandonedLocks, isAbandonedLock } from '../domain/data/mover/repository.ts';
-import { EXIT, query, type Restic, type ResticRun } from './restic.ts';
+import { EXIT, linesOf, query, type Restic, type ResticRun } from './restic.ts';
 
 /** Runs `command`, and once more after removing abandoned locks if the repository is locked. */
 export async function withUnlock(
@@ -29,9 +29,8 @@ async function areAllAbandoned(
   abandoned: AbandonedLocks,
   overridesBackups: boolean,
 ): Promise<boolean> {
-  const ids: string[] = [];
-  const listed = await restic(['list', 'locks', '--no-lock', '--quiet'], { onLine: (id) => ids.push(id) });
-  if (listed.code !== EXIT.ok) return false;
+  const { run, lines: ids } = await linesOf(restic, ['list', 'locks', '--quiet']);
+  if (run.code !== EXIT.ok) return false;
   for (const id of ids) {
     const { value: lock } = await query(restic, ['cat', 'lock', id]);
     if (overridesBackups && at(lock, 'exclusive') === false) continue;

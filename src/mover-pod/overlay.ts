@@ -32,11 +32,8 @@ export async function backUpWithCopies(operation: BackupOperation, place: Backup
   // An empty journal replaces the one that restic may have read, which SQLite would roll back into the copy.
   const copied = place.copies.values().filter(({ kind }) => kind === 'Database');
   const files = Object.fromEntries(copied.map(({ database }) => [`${database}-journal`, '']));
-  const parts = { base: base.snapshot, parent: undefined, paths, files };
-  const added = await (busy ? saveFolders : saveOverlay)(
-    { ...operation, ...parts, kind: 'BackupOverlay' },
-    place,
-  );
+  const parts = { kind: 'BackupOverlay' as const, base: base.snapshot, parent: undefined, paths, files };
+  const added = await (busy ? saveFolders : saveOverlay)({ ...operation, ...parts }, place);
   const isKept = base.snapshot === operation.previous;
   if (added.kind === 'Failed') {
     const failed = [isKept ? [] : base.snapshot, base.discard ?? [], added.discard ?? []].flat();

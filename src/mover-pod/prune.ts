@@ -17,7 +17,7 @@ import {
 import { OWNER_TAG } from './backup.ts';
 import { findMissingPacks } from './check.ts';
 import { withUnlock } from './locks.ts';
-import { EXIT, failureOf, query, type Restic } from './restic.ts';
+import { EXIT, failureOf, linesOf, query, type Restic } from './restic.ts';
 
 /** Backups wait while pruning runs, so one run repacks this much, plus twice what its expired snapshots uploaded. */
 const BASE_REPACK_BYTES = 2 ** 30;
@@ -85,17 +85,13 @@ async function pruneWithin(
 }
 
 async function stillStored(snapshots: readonly string[], restic: Restic): Promise<readonly string[]> {
-  const stored = new Set<string>();
-  await restic(['list', 'snapshots', '--no-lock', '--quiet'], { onLine: (id) => stored.add(id) });
+  const stored = new Set((await linesOf(restic, ['list', 'snapshots', '--quiet'])).lines);
   return snapshots.filter((id) => stored.has(id));
 }
 
 /** It writes nothing, and fails if the other snapshots lack data. */
 async function dryRun(expired: readonly string[], restic: Restic): Promise<string | MoverFailure> {
-  const lines: string[] = [];
-  const run = await restic([...commandFor(expired), '--dry-run', '--no-lock', '--verbose=2'], {
-    onLine: (line) => lines.push(line),
-  });
+  const { run, lines } = await linesOf(restic, [...commandFor(expired), '--dry-run', '--verbose=2']);
   return run.code === EXIT.ok ? lines.join('\n') : failureOf(run);
 }
 

@@ -149,8 +149,7 @@ function outputReader({ onLine, progress }: RunOptions, { clock, onProgress }: M
   let summary: Fields | undefined;
   const fileErrors: FileError[] = [];
   let lastLines: readonly string[] = [];
-  let wasChownRefused = false;
-  let hasLostCacheRace = false;
+  const seen = { wasChownRefused: false, hasLostCacheRace: false };
   let damage: MoverFailure | undefined;
   let refusal: MoverFailure | undefined;
   const countRefusal = refusalCounter();
@@ -187,11 +186,11 @@ function outputReader({ onLine, progress }: RunOptions, { clock, onProgress }: M
     stderr: (line: string): void => {
       const message = parseJson(line);
       const error = textAt(message, 'error', 'message');
-      if (error !== undefined && CHOWN_REFUSED.test(error)) wasChownRefused = true;
+      if (error !== undefined && CHOWN_REFUSED.test(error)) seen.wasChownRefused = true;
       else if (error !== undefined && fileErrors.length < limitFor(error))
         fileErrors.push({ path: textAt(message, 'item') ?? '', message: error });
       const text = (error ?? textAt(message, 'message') ?? line).trim();
-      hasLostCacheRace ||= text.startsWith('unable to open cache: readVersion');
+      seen.hasLostCacheRace ||= text.startsWith('unable to open cache: readVersion');
       damage ??= damageIn(text.replaceAll('\n', ' '));
       refusal ??= countRefusal(text);
       if (text !== '') lastLines = [...lastLines.slice(-2), text.replaceAll('\n', ' ')];
@@ -201,14 +200,7 @@ function outputReader({ onLine, progress }: RunOptions, { clock, onProgress }: M
     },
     refusal: () => refusal,
     idleFor: () => between(movedAt, clock.tick()),
-    read: () => ({
-      summary,
-      fileErrors,
-      wasChownRefused,
-      hasLostCacheRace,
-      damage,
-      output: lastLines.join('; '),
-    }),
+    read: () => ({ summary, fileErrors, damage, ...seen, output: lastLines.join('; ') }),
   };
 }
 
@@ -287,17 +279,16 @@ export function failureOf({ code, output, stopped, fileErrors, damage }: ResticR
 }
 
 /** Runs a command that prints one JSON value, and returns that value. */
-export async function query(
-  restic: Restic,
-  args: readonly string[],
-  options: RunOptions = {},
-): Promise<{ readonly run: ResticRun; readonly value: unknown }> {
-  const lines: string[] = [];
-  const run = await restic([...args, '--no-lock', '--json'], {
-    ...options,
-    onLine: (line) => lines.push(line),
-  });
+export async function query(restic: Restic, args: readonly string[], options: RunOptions = {}) {
+  const { run, lines } = await linesOf(restic, [...args, '--json'], options);
   return { run, value: parseJson(lines.join('\n')) };
+}
+
+/** Runs a command without a lock, and returns what it prints. */
+export async function linesOf(restic: Restic, args: readonly string[], options: RunOptions = {}) {
+  const lines: string[] = [];
+  const run = await restic([...args, '--no-lock'], { ...options, onLine: (line) => lines.push(line) });
+  return { run, lines };
 }
 
 /** Whether two snapshots exist, and have the same files and metadata. It needs no index. */

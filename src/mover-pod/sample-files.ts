@@ -22,11 +22,8 @@ export class FileSampler {
     // Moving a file to another folder does not destroy it.
     const hash = crc32(`/${size}/${modifiedAt}`, crc32(path.subarray(path.lastIndexOf('/'))));
     if (hash >= (this.#lowest[SAMPLE_SIZE - 1]?.hash ?? Number.POSITIVE_INFINITY)) return;
-    this.#lowest.splice(this.#lowest.findLastIndex((file) => file.hash <= hash) + 1, 0, {
-      hash,
-      path,
-      modifiedAt,
-    });
+    const position = this.#lowest.findLastIndex((file) => file.hash <= hash) + 1;
+    this.#lowest.splice(position, 0, { hash, path, modifiedAt });
     this.#lowest.splice(SAMPLE_SIZE);
   }
 

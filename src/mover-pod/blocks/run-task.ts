@@ -31,10 +31,8 @@ export async function runBlockTask(
 ): Promise<MoverResult> {
   const pathOf = (name: keyof typeof PATHS): string => join(context.directory, PATHS[name]);
   const scratch = pathOf('scratch');
-  await using device = await Device.open(
-    pathOf('device'),
-    operation.kind === 'BackupBlocks' ? 'read' : 'write',
-  );
+  const access = operation.kind === 'BackupBlocks' ? 'read' : 'write';
+  await using device = await Device.open(pathOf('device'), access);
   const place: BlockPlace = {
     device,
     scratch,
@@ -58,10 +56,7 @@ export async function runBlockTask(
     if (operation.integrity !== 'Repair')
       return await withCurrentIndex(() => backUpBlocks(operation, place, track), place.restic);
     const whole = { ...operation, parent: undefined, tracking: undefined };
-    return await repairAround(() => backUpBlocks(whole, place, track), {
-      ...place,
-      abandoned: operation,
-    });
+    return await repairAround(() => backUpBlocks(whole, place, track), { ...place, abandoned: operation });
   } catch (error) {
     return {
       ...(error instanceof MoverError ? error.failure : failure('DeviceFailed', String(error))),

@@ -144,6 +144,7 @@ const BATCH = 20_000;
 /** These show whether the source's ETags are checksums, before much is transferred in vain. */
 const TRIAL_OBJECTS = 16;
 const ATTEMPTS = 3;
+const COPY_FLAGS = ['--metadata', '--no-check-dest', '--s3-no-head'];
 
 export async function copyBucket(
   task: BucketTask,
@@ -169,11 +170,7 @@ async function runPass(task: BucketTask, buckets: Buckets, time: string): Promis
   const folder = `${to}/${REPLICATOR_FOLDER}`;
   const read = async (path: string): Promise<string> => {
     let text = '';
-    await succeeding(
-      rclone(['cat', path], (line) => {
-        text ||= line.trim();
-      }),
-    );
+    await succeeding(rclone(['cat', path], (line) => (text ||= line.trim())));
     return text;
   };
   const upload = (lines: Spool, path: string): Promise<void> => {
@@ -181,18 +178,10 @@ async function runPass(task: BucketTask, buckets: Buckets, time: string): Promis
     return succeeding(rclone(['copyto', lines.path, path, '--no-check-dest']));
   };
   const setAside = async (command: 'copy' | 'move', keys: Spool, name: string): Promise<void> => {
-    for await (const lines of keys.batches(BATCH))
-      await succeeding(
-        rclone([
-          command,
-          to,
-          `${folder}/${name}/${time}`,
-          ...only(
-            lines.map((line) => String(JSON.parse(line))),
-            scratch,
-          ),
-        ]),
-      );
+    for await (const lines of keys.batches(BATCH)) {
+      const batch = lines.map((line) => String(JSON.parse(line)));
+      await succeeding(rclone([command, to, `${folder}/${name}/${time}`, ...only(batch, scratch)]));
+    }
   };
   const marker = await read(`${to}/${EPOCH_KEY}`);
   if (Number.isNaN(Number(marker)))
@@ -251,15 +240,7 @@ async function copyChanges(
       );
       for (let attempt = 1; waiting.size > 0 && attempt <= ATTEMPTS; attempt += 1) {
         const selection = only([...waiting.keys()], scratch);
-        const error = await rclone([
-          'copy',
-          source,
-          to,
-          '--metadata',
-          '--no-check-dest',
-          '--s3-no-head',
-          ...selection,
-        ]);
+        const error = await rclone(['copy', source, to, ...COPY_FLAGS, ...selection]);
         await listObjects(rclone, [to, ...selection], (copy) => {
           const [object, before] = waiting.get(copy[0]) ?? [];
           if (object === undefined || lineOf(copy) === lineOf(before)) return;

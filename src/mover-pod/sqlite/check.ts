@@ -2,6 +2,7 @@
 import { copyFileSync, mkdtempSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
+import { sumOf } from '../../domain/base/quantity.ts';
 import { seconds } from '../../domain/base/time.ts';
 import { failure, type MoverFailure, type MoverResult } from '../../domain/data/mover/task.ts';
 import { ifAccessible } from '../files.ts';
@@ -46,10 +47,7 @@ async function open(file: string, copy: string, place: Place): Promise<DatabaseS
     if (typeof lock !== 'string') return lock;
     const before = stampWithJournals(file);
     const suffixes = ['', ...JOURNALS].filter((suffix) => isPlainFile(file + suffix));
-    const bytes = suffixes.reduce(
-      (sum, suffix) => sum + (ifAccessible(() => statSync(file + suffix).size) ?? 0),
-      0,
-    );
+    const bytes = sumOf(suffixes, (suffix) => ifAccessible(() => statSync(file + suffix).size) ?? 0);
     if (bytes > scratchBytes / 2) continue;
     for (const suffix of JOURNALS) rmSync(copy + suffix, { force: true });
     for (const suffix of suffixes) ifAccessible(() => copyFileSync(file + suffix, copy + suffix));

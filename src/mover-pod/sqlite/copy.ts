@@ -74,11 +74,8 @@ export async function copyWithSqlite(
   copies.clear();
   const missing = paths.find((name) => !isPlainFile(join(volume, name)));
   if (missing !== undefined) {
-    const run = await copier.copy();
-    return {
-      run,
-      problem: `the mover did not find ${truncate(missing, MAX_PATH)} on the PVC. It is retried`,
-    };
+    const problem = `the mover did not find ${truncate(missing, MAX_PATH)} on the PVC. It is retried`;
+    return { run: await copier.copy(), problem };
   }
   const files = paths.map((name): File => {
     const path = join(volume, name);
