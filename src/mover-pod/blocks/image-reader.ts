@@ -23,6 +23,7 @@ export interface LayerIndex {
 
 /** Of the manifest and the indexes, which are read whole. The manifest of a full 16 TiB device has less than half. */
 const MAX_FILE_BYTES = 128 * 2 ** 20;
+const FLAGS = ['--exclude-xattr=*', '--no-lock', '--json'];
 
 export const damaged = (file: string): MoverError =>
   new MoverError(failure('RepositoryDamaged', `${file} of the block image is missing or invalid`));
@@ -60,15 +61,7 @@ export class ImageReader {
     if (files.length === 0) return;
     const list = `${this.#folder}.list`;
     writeFileSync(list, files.map((file) => `/${file}`).join('\n'));
-    const args = [
-      'restore',
-      this.#snapshot,
-      `--target=${this.#folder}`,
-      `--include-file=${list}`,
-      '--exclude-xattr=*',
-      '--no-lock',
-      '--json',
-    ];
+    const args = ['restore', this.#snapshot, `--target=${this.#folder}`, `--include-file=${list}`, ...FLAGS];
     const run = await confirmingDamage(() => this.#restic(args, { progress: {} }));
     if (run.code !== EXIT.ok) throw new MoverError(failureOf(run));
     this.#bytes += numberAt(run.summary, 'bytes_restored') ?? 0;

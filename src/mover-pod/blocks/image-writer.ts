@@ -109,11 +109,8 @@ export class ImageWriter {
   /** @throws MoverError */
   async finish(image: BlockImage): Promise<{ readonly snapshot: string; readonly bytesUploaded: number }> {
     const batch = await this.#takeBatch();
-    const manifest: BlockImage = {
-      ...image,
-      layers: [...this.#stored, ...batch],
-      lastLayer: this.#lastLayer,
-    };
+    const layers = [...this.#stored, ...batch];
+    const manifest: BlockImage = { ...image, layers, lastLayer: this.#lastLayer };
     writeFileSync(join(this.#folder, MANIFEST_FILE), JSON.stringify(manifest));
     writeFileSync(join(this.#folder, SCRIPT_FILE), ASSEMBLY_SCRIPT);
     return { snapshot: await this.#upload(this.#operation.point, batch), bytesUploaded: this.#bytesUploaded };

@@ -127,11 +127,8 @@ export async function withHealth(
   if (result === undefined) return database;
   if (result.kind !== 'printed' && (result.notRun !== undefined || couldNotCheck(result)))
     return { ...database, warnings: [`its health could not be checked: ${result.problem}`, ...warnings] };
-  const {
-    position: _position,
-    agree: _agree,
-    ...health
-  } = parseHealth(result.lines, result.kind === 'printed');
+  const hasPassed = result.kind === 'printed';
+  const { position: _position, agree: _agree, ...health } = parseHealth(result.lines, hasPassed);
   const unhealthy =
     result.kind === 'printed' || problem !== undefined
       ? []

@@ -138,10 +138,8 @@ export class MemberCapture {
   async lock(signal: AbortSignal): Promise<void> {
     const { profile, target, maxHold } = this.database;
     const isOrdered = this.online === 'Ordered';
-    const command = commandFor(this.#heldScript, {
-      ...this.database,
-      mode: isOrdered ? 'Ordered' : this.mode,
-    });
+    const mode = isOrdered ? 'Ordered' : this.mode;
+    const command = commandFor(this.#heldScript, { ...this.database, mode });
     if (command === undefined || this.#mayBeLocked || this.localCopy !== undefined) return;
     const remedy = `set a longer maxHold for ${profile.name} in spec.replication.databases.profiles, if the Pod's liveness probes allow it`;
     const request = {

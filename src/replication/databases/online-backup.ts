@@ -104,7 +104,8 @@ export class OnlineBackups {
     this.#backups = this.#members
       .filter(({ online }) => online === 'Backup')
       .map((member) => ({ member, last: [], logged: [], added: [], state: 'new' }));
-    [this.#pvcs, this.#deps] = [pvcs, deps];
+    this.#pvcs = pvcs;
+    this.#deps = deps;
     releaseLogs(deps.kept, (key) => !this.#backups.some((backup) => this.#keyOf(backup) === key));
   }
 
@@ -169,9 +170,8 @@ export class OnlineBackups {
     const ordinary = claims.filter((claim) => !backups.some((backup) => isOn(backup, claim)));
     try {
       const passes = [this.#copyWhole(ordinary, copy), this.#complete(backups, copy, signal)];
-      const copies = new Map(
-        (await inParallel(passes, passes.length, async (pass) => [...(await pass)])).flat(),
-      );
+      const results = await inParallel(passes, passes.length, async (pass) => [...(await pass)]);
+      const copies = new Map(results.flat());
       const parts = [...copies].flatMap(([claim, one]) => this.#otherFiles(claim, resticOf(one)));
       for (const [claim, result] of await copy(new Map(parts)))
         copies.set(claim, datedAs(copies.get(claim), result));
