@@ -157,6 +157,10 @@ export const SAFEGUARDS: Record<string, Safeguard> = {
     description: 'Keeping clients away from members that have not joined',
     edits: [{ file: 'src/recovery/startup/hold-clients.ts', from: 'primaries.length !== 1', to: 'true' }],
   },
+  'clients-last': {
+    description: "Starting the clients of a primary's Service after its StatefulSet",
+    edits: [{ file: 'src/domain/graph/infer/service-names.ts', from: 'labels.length < 2', to: 'true' }],
+  },
   'join-at-end': {
     description: 'Joining the members whose clients an ending execution still holds',
     edits: [

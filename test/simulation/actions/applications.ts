@@ -23,7 +23,7 @@ const EXTRA_VOLUME = 'archive';
 export function deployApplication(world: World, application: Application, region = world.regions[0]): void {
   const { truth, setup } = world;
   deploy(region, application, setup);
-  if (setup.database === 'cluster' && application === 'login') deployDatabase(region);
+  if (setup.database === 'cluster' && application === 'login') deployDatabase(region, setup);
   const hasLayout = application === 'login' && setup.layout !== 'single';
   if (hasLayout && setup.addOn === 'none') deployLayout(region, setup);
   truth.retired.delete(application);

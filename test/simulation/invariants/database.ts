@@ -83,13 +83,13 @@ function checkElection(world: World, replica: Member, stopwatch: Stopwatch): voi
   const hold = `clients cannot reach ${REPLICA} in ${region.name}`;
   const isIdle = world.faults.quietSeconds() > 0 && unfinished(world).length === 0;
   world.judge('clients-held', isIdle && !isReached && stopwatch.secondsOf(hold) > MAX_HOLD_SECONDS && hold);
-  if (!isRival) return;
   world.judge(
     'rival-reached',
-    isReached &&
+    (world.setup.clients === 'admitted' ? replica.hasMetClient : isRival && isReached) &&
       world.faults.quietSeconds() === Infinity &&
       `clients can write to the second primary ${REPLICA} in ${region.name}`,
   );
+  if (!isRival) return;
   const rivalry = `${REPLICA} in ${region.name} stays a second primary`;
   world.judge('rival-primary', stopwatch.secondsOf(rivalry) > MAX_RIVAL_SECONDS && rivalry);
   const isPlanned = unfinished(world).some(({ status }) => status?.plan?.move?.planned === true);

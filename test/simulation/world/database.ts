@@ -9,9 +9,10 @@ import type { MoverTask } from '../../../src/domain/data/mover/task.ts';
 import type { Disk, Files } from '../data/disk.ts';
 import type { ModelCluster } from '../kubernetes/cluster.ts';
 import { admits, reachesApiServer } from '../kubernetes/network-policy.ts';
+import type { Pod } from '../kubernetes/objects.ts';
 import type { Container } from '../kubernetes/program.ts';
 import type { Setup } from '../sequence.ts';
-import { BUSY_VOLUME, PORT } from './applications.ts';
+import { BUSY_VOLUME, PORT, workloadSpec } from './applications.ts';
 import { LEDGER } from './content.ts';
 import type { Command, Surroundings } from './surroundings.ts';
 
@@ -46,16 +47,32 @@ export const profileOf = ({ backups, election }: Setup) => ({
 export const [PRIMARY, REPLICA] = ['web-0', 'web-1'];
 /** A PVC with files that its rows name. */
 export const UPLOADS = 'attachments';
+/** The name and image of a Deployment that calls the leader. */
+export const CLIENT = 'client';
 const TICK_MILLIS = 500;
 const PAUSE_MILLIS = 60_000;
 const LOG_IDLE_MILLIS = 20 * 60_000;
 const DONE = 0;
 const KILLED = 137;
 
-export function deployDatabase({ api }: ModelCluster): void {
+export function deployDatabase({ api }: ModelCluster, { clients }: Setup): void {
   const metadata = { namespace: 'login', name: 'leader' };
   for (const set of api.all('StatefulSet', 'login')) api.patch(set, { spec: { replicas: 2 } });
-  api.create({ kind: 'Service', metadata, spec: { selector: { role: 'leader' }, ports: [{ port: PORT }] } });
+  const selector = { role: 'leader', ...(clients === 'admitted' && { app: 'web' }) };
+  api.create({ kind: 'Service', metadata, spec: { selector, ports: [{ port: PORT }] } });
+  if (clients === 'admitted') {
+    const spec = { podSelector: {}, policyTypes: ['Ingress'], ingress: [{}] };
+    api.create({ kind: 'NetworkPolicy', metadata, spec });
+    const env = [{ name: 'DATABASE', value: `leader:${PORT}` }];
+    const containers = [
+      { name: 'main', image: CLIENT, env, envFrom: [{ configMapRef: { name: 'settings' } }] },
+    ];
+    api.create({
+      kind: 'Deployment',
+      metadata: { ...metadata, name: CLIENT },
+      spec: workloadSpec(CLIENT, { containers }),
+    });
+  }
   api.create({ kind: 'Role', metadata, rules: [{ apiGroups: [''], resources: ['pods'], verbs: ['patch'] }] });
   api.create({
     kind: 'RoleBinding',
@@ -81,6 +98,8 @@ export interface Member {
   isLocked: boolean;
   /** It is a second primary, whose writes an election would discard. */
   isRival: boolean;
+  /** It has been one while the Deployment `CLIENT` ran. */
+  hasMetClient?: boolean;
   readonly firstRow: string | undefined;
   /** The backups that are running, with the times at which they started. */
   readonly backups: Set<{ readonly since: number }>;
@@ -150,6 +169,14 @@ export class ModelDatabase {
     );
   }
 
+  /** A second primary may last for less than a second, so this is called whenever a member or a client starts. */
+  noteClients(region: ModelCluster, isStarting = false): void {
+    const isRunning = ({ metadata, status }: Pod): boolean =>
+      metadata.labels?.['app'] === CLIENT && status.phase === 'Running';
+    if (!isStarting && !region.api.all('Pod', 'login').some(isRunning)) return;
+    for (const member of this.running(region)) member.hasMetClient ||= member.isRival;
+  }
+
   /** Its operator labels every member that calls itself a primary, so only the network keeps a client away. */
   admitsClients({ region: { api }, container: { namespace, podName } }: Member): boolean {
     const pod = api.get('Pod', namespace, podName);
@@ -202,6 +229,7 @@ export class ModelDatabase {
       namespace === 'login' &&
       podName === REPLICA &&
       this.#strangers.has(disk);
+    if (this.#world.setup.clients === 'admitted') this.noteClients(region);
     const whenWritable = (delay: number, work: () => void): void =>
       container.after(delay, () =>
         this.works(member) && !member.isLocked ? this.#write(member, work) : whenWritable(TICK_MILLIS, work),

@@ -16,7 +16,7 @@ import type { Application, Setup } from '../sequence.ts';
 import { ADD_ON, ModelAddOn } from './add-on.ts';
 import { runDuties } from './add-on-duties.ts';
 import { APPLICATION_IMAGE, applicationNamed, CACHE_IMAGE, runningWorkloads } from './applications.ts';
-import { ModelDatabase } from './database.ts';
+import { CLIENT, ModelDatabase } from './database.ts';
 import { Departures } from './departures.ts';
 import { type Dns, modelDns } from './dns.ts';
 import { Faults } from './faults.ts';
@@ -271,6 +271,7 @@ export class World implements Surroundings {
         return void truth.onlyCopies.add(
           cluster.api.get('Pod', container.namespace, container.podName)?.metadata.uid ?? '',
         );
+      if (container.image === CLIENT) return this.database.noteClients(cluster, true);
       if (container.image !== APPLICATION_IMAGE) throw new NotModelled(`the image ${container.image}`);
       timeline.note('steps', `${name}: Pod ${container.namespace}/${container.podName} starts`);
       (setup.database === 'cluster' ? this.database : truth).run(cluster, container);

@@ -114,8 +114,8 @@ export const MAX_AWAITED_WORKLOADS = 8;
 export function serviceWithBackends(
   service: FoundReference,
   inventory: Inventory,
+  workloads = inventory.workloadsBehind(refKey(service.to)),
 ): readonly FoundReference[] {
-  const workloads = inventory.workloadsBehind(refKey(service.to));
   if (workloads.length > MAX_AWAITED_WORKLOADS) return [service];
   return [service, ...workloads.flatMap((key) => referenceByKey(key, { ...service, optional: true }))];
 }

@@ -225,3 +225,16 @@ it.each([
     { to: 'Service/shop/db', rule: 'service-name-in-secret', field: `data["${key}"] of Secret/shop/s` },
   ]);
 });
+
+it.each([
+  [{ app: 'db', role: 'master' }, ['Service/shop/master', 'StatefulSet.apps/shop/db']],
+  [{ app: 'other', role: 'master' }, ['Service/shop/master']],
+  [{ role: 'master' }, ['Service/shop/master']],
+])('a client of a Service that selects %j waits for %j', (selector, awaited) => {
+  const client = web({ env: [{ name: 'DB_HOST', value: 'master' }] });
+  const service = anObject('Service', 'shop/master', { spec: { selector } });
+
+  const found = named([client, service, aWorkload('StatefulSet', 'shop/db')]);
+
+  expect(found.map(({ to }) => to).toSorted()).toEqual(awaited);
+});

@@ -8,6 +8,7 @@ import { type KubeObject, type ObjectRef, objectKey, refKey } from '../../../api
 import { uniqueBy } from '../../base/alike.ts';
 import { memoize } from '../../base/memoize.ts';
 import { buildInventory, type Inventory, perInventory } from '../../objects/inventory.ts';
+import { labelsAt } from '../../objects/labels.ts';
 import { containersOf, type PodTemplate, podTemplatesOf } from '../../objects/pod-template.ts';
 import {
   type Host,
@@ -46,9 +47,24 @@ function namesIn(object: KubeObject, inventory: Inventory, read: Reader): readon
     read(object, template, inventory).flatMap(({ host, field }) => {
       const to = resolveServiceName(host.name, namespace, inventory);
       if (to === undefined || isApiServer(to) || !listensOn(to, host, inventory)) return [];
-      return serviceWithBackends({ to, field, matched: host.matched, optional: true }, inventory);
+      const service = { to, field, matched: host.matched, optional: true };
+      return serviceWithBackends(service, inventory, calledThrough(refKey(to), inventory));
     }),
   );
+}
+
+/** A database's primary gets a label at run time, so its Service selects one that the StatefulSet's template lacks. */
+function calledThrough(service: string, inventory: Inventory): readonly string[] {
+  const [behind, object] = [inventory.workloadsBehind(service), inventory.objects.get(service)];
+  const labels = Object.entries(labelsAt(object, 'spec', 'selector'));
+  if (behind.length > 0 || labels.length < 2) return behind;
+  return labels
+    .map(([key], index) => ({
+      matchLabels: Object.fromEntries(labels.toSpliced(index, 1)),
+      matchExpressions: [{ key, operator: 'DoesNotExist' }],
+    }))
+    .flatMap((selector) => inventory.workloadsMatching(object?.metadata.namespace ?? '', selector))
+    .filter((key) => key.startsWith('StatefulSet.apps/'));
 }
 
 export interface OutsideCall {
