@@ -96,7 +96,7 @@ async function aRegion({ detected = 'process postgres', failing = '', result = {
       data: { image: 'antipode' },
     },
   );
-  const exec: Cluster['exec'] = async ({ container }, { command, input, onLine }) => {
+  const exec: Cluster['exec'] = async (_pod, { container, command, input, onLine }) => {
     if (container === 'app') return done;
     const print = (...lines: string[]) => lines.map((line) => onLine?.(line));
     print(command.includes(DETECT_SCRIPT) ? detected : '/data/db');

@@ -102,4 +102,6 @@ test('a refresh may write only the changes if the last task has finished, and it
   expect(heldState(evidence, 'b')).toBeUndefined();
   expect(heldState(evidenceBeforeFill(interrupted, instant(9)), 'a')).toBeUndefined();
   expect(heldState(afterRestored(before, restored, { ...copy, snapshot: 'b' }), 'a')).toBeUndefined();
+  const otherFiles = { snapshot: 'f', omitted: ['db'] };
+  expect(heldState(afterRestored(before, restored, { ...copy, otherFiles }), 'a')).toBeUndefined();
 });
