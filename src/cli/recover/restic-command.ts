@@ -121,7 +121,7 @@ function describe(
     `#   ${restic} restore ${snapshot ?? 'SNAPSHOT'} --sparse --target DIRECTORY`,
     ...(blocks === undefined
       ? [
-          `#   ${restic} snapshots --tag ${OVERLAY_TAG}${snapshot ?? 'SNAPSHOT'}    # busy folders or a database's log: if there is one, restore it into DIRECTORY too`,
+          `#   ${restic} snapshots --tag ${OVERLAY_TAG}${snapshot ?? 'SNAPSHOT'}    # busy folders, a database's log or the files beside it: restore each one into DIRECTORY too`,
         ]
       : []),
     ...(blocks !== undefined || snapshot === undefined

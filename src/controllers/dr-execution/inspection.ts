@@ -172,8 +172,7 @@ async function* files(
   const place = deps.storePlace(inStoreOf(spec, chosen.store));
   const connect = await connector(place, keyring, { secrets, name: undefined }, signal);
   if (typeof connect === 'string') throw new InspectError(connect);
-  const { repository, snapshot, overlay } = restic;
-  const source = { connection: connect(repository), snapshot, overlay, readSnapshot };
+  const source = { ...restic, connection: connect(restic.repository), readSnapshot };
   yield* (action === 'List' ? listFolder : readFile)(source, path, signal);
 }
 

@@ -8,8 +8,8 @@ import { parseJson } from '../../api/fields.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
 import { isWithin } from '../../domain/base/paths.ts';
 import { type FileEntry, fileEntry } from '../../domain/data/mover/file-list.ts';
+import type { CopySnapshots } from '../../domain/data/mover/repository.ts';
 import type { Connection } from '../../domain/data/mover/task.ts';
-import type { ResticCopy } from '../../domain/objects/point-format/point.ts';
 import { orError } from '../../system/runtime/deadline.ts';
 import { InspectError, NoSuchPathError } from './error.ts';
 import { listedName, nameMatcher, unquotedName } from './file-names.ts';
@@ -30,8 +30,6 @@ type TreeNode = z.infer<typeof treeNode>;
 
 /** In `{"nodes":[{`. */
 const NODE_DEPTH = 3;
-/** More than the entries that an overlay has in a folder above its paths. */
-const MAX_OVERLAID = 1000;
 /** An extended attribute has at most 64 KiB. */
 const MAX_NODE_LENGTH = 2 ** 20;
 
@@ -40,12 +38,10 @@ const unknownEntry = (): InspectError =>
 
 /**
  * A folder is one JSON value of any size, so only one entry is held at a time, without its list of blobs.
- * An overlay's short part of the folder may come first, and then replaces the entries with its names.
  * @throws InspectError
  */
 export async function* parseTree(json: AsyncIterable<Uint8Array>): AsyncIterable<TreeNode> {
   const decoder = new TextDecoder();
-  const first = new Set<string>();
   let [depth, node, unfinished] = [0, '', ''];
   for await (const chunk of json) {
     if (node.length + unfinished.length > MAX_NODE_LENGTH) throw unknownEntry();
@@ -64,8 +60,7 @@ export async function* parseTree(json: AsyncIterable<Uint8Array>): AsyncIterable
       const { data } = treeNode.safeParse(parseJson(node));
       if (data === undefined) throw unknownEntry();
       node = '';
-      if (!first.has(data.name.toString('latin1'))) yield data;
-      if (first.size < MAX_OVERLAID) first.add(data.name.toString('latin1'));
+      yield data;
     }
   }
 }
@@ -142,35 +137,44 @@ export interface SnapshotRequest {
 /** Yields the output of `restic cat tree` or `restic dump`. @throws NoSuchPathError, InspectError */
 export type ReadSnapshot = (request: SnapshotRequest, signal: AbortSignal) => AsyncIterable<Uint8Array>;
 
-export interface FileSource extends Pick<SnapshotRequest, 'connection' | 'snapshot'> {
-  /** Its paths are read from it: `snapshot` lacks them, or has a copy that may be inconsistent. */
-  readonly overlay?: ResticCopy['overlay'];
+export interface FileSource extends CopySnapshots, Pick<SnapshotRequest, 'connection'> {
   readonly readSnapshot: ReadSnapshot;
 }
 
-type Read = (command: SnapshotRequest['command'], path: Buffer) => AsyncIterable<Uint8Array>;
+/** The snapshot that a restore takes this path from. The others lack it, or have it from another moment. */
+function snapshotWith(name: string, { snapshot, overlay, otherFiles }: CopySnapshots): string {
+  if (overlay && isWithin(name, overlay.paths)) return overlay.snapshot;
+  return otherFiles && !isWithin(name, otherFiles.omitted) ? otherFiles.snapshot : snapshot;
+}
 
-/** A folder above the overlay's paths is read from both snapshots. */
-const readerOf = ({ readSnapshot, overlay, ...source }: FileSource, signal: AbortSignal): Read =>
-  async function* (command, path) {
-    const read = (id?: string) => readSnapshot({ ...source, overlay: id, command, path }, signal);
-    const [name, paths] = [path.toString('utf8', 1), overlay?.paths ?? []];
-    const isAbove = paths.some((one) => name === '' || one.startsWith(`${name}/`));
-    if (isAbove && command === 'dump') return yield* joinArchives(read(), read(overlay?.snapshot));
-    if (isAbove) yield* read(overlay?.snapshot);
-    yield* read(isWithin(name, paths) ? overlay?.snapshot : undefined);
-  };
+/** A folder has a part in each snapshot that a path below it is taken from. The parts that overwrite come later. */
+function partsOf(command: SnapshotRequest['command'], path: Buffer, source: FileSource, signal: AbortSignal) {
+  const { readSnapshot, connection, snapshot, overlay, otherFiles } = source;
+  const name = path.toString('utf8', 1);
+  const below = [...(overlay?.paths ?? []), ...(otherFiles?.omitted ?? [])].filter(
+    (one) => name === '' || isWithin(one, [name]),
+  );
+  const needed = new Set([name, ...below].map((one) => snapshotWith(one, source)));
+  return [snapshot, otherFiles?.snapshot, overlay?.snapshot]
+    .filter((id) => id !== undefined && needed.has(id))
+    .map((id) => ({ id, bytes: readSnapshot({ connection, snapshot, overlay: id, command, path }, signal) }));
+}
+
+async function* entriesOf(folder: Buffer, source: FileSource, signal: AbortSignal): AsyncIterable<TreeNode> {
+  for (const { id, bytes } of partsOf('tree', folder, source, signal))
+    for await (const node of parseTree(bytes))
+      if (snapshotWith(posix.join(String(folder), String(node.name)).slice(1), source) === id) yield node;
+}
 
 const cleaned = (path: string): string => posix.resolve('/', path);
 
 /** Most paths are exact, and need only one run of restic. @returns undefined if this one must be resolved first */
 async function readExact(
-  command: SnapshotRequest['command'],
   path: string,
-  read: Read,
+  read: (path: Buffer) => AsyncIterable<Uint8Array>,
 ): Promise<Peeked | undefined> {
   if (path.includes('\\x') || path.includes('\0')) return undefined;
-  const peeked = await orError(peek(read(command, Buffer.from(path))), NoSuchPathError);
+  const peeked = await orError(peek(read(Buffer.from(path))), NoSuchPathError);
   return peeked instanceof NoSuchPathError ? undefined : peeked;
 }
 
@@ -180,16 +184,19 @@ export async function* readFile(
   typed: string,
   signal: AbortSignal,
 ): AsyncIterable<Uint8Array> {
-  const read = readerOf(source, signal);
+  const dump = (path: Buffer) =>
+    partsOf('dump', path, source, signal)
+      .map(({ bytes }) => bytes)
+      .reduce(joinArchives);
   {
-    await using exact = await readExact('dump', cleaned(typed), read);
+    await using exact = await readExact(cleaned(typed), dump);
     if (exact !== undefined && !mayBeArchive(exact.head)) return yield* exact.all;
   }
-  const { path, node } = await resolvePath(cleaned(typed), (folder) => parseTree(read('tree', folder)));
+  const { path, node } = await resolvePath(cleaned(typed), (folder) => entriesOf(folder, source, signal));
   if (node === undefined) yield folderMark();
   else if (node.type !== 'file')
     throw new InspectError(`${typed} is a special file (${node.type}), which has no content to download`);
-  yield* read('dump', path);
+  yield* dump(path);
 }
 
 /** Of a file, it lists that file. @throws InspectError */
@@ -198,13 +205,11 @@ export async function* listFolder(
   typed: string,
   signal: AbortSignal,
 ): AsyncIterable<Uint8Array> {
-  const read = readerOf(source, signal);
-  await using exact = await readExact('tree', cleaned(typed), read);
-  if (exact !== undefined) return yield* linesOf(cleaned(typed), parseTree(exact.all));
-  const { path, node } = await resolvePath(cleaned(typed), (folder) => parseTree(read('tree', folder)));
-  yield* node === undefined
-    ? linesOf(listedName(path), parseTree(read('tree', path)))
-    : linesOf(posix.dirname(listedName(path)), [node]);
+  const list = (folder: Buffer) => linesOf(listedName(folder), entriesOf(folder, source, signal));
+  await using exact = await readExact(cleaned(typed), list);
+  if (exact !== undefined) return yield* exact.all;
+  const { path, node } = await resolvePath(cleaned(typed), (folder) => entriesOf(folder, source, signal));
+  yield* node === undefined ? list(path) : linesOf(posix.dirname(listedName(path)), [node]);
 }
 
 async function* linesOf(

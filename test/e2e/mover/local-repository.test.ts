@@ -35,11 +35,12 @@ async function backUp(more: object = {}) {
   return result;
 }
 
-async function browse(id?: string, overlay?: FileSource['overlay']) {
+async function browse(id?: string, overlay?: FileSource['overlay'], otherFiles?: FileSource['otherFiles']) {
   const snapshot = id ?? (await backUp()).snapshot;
   const from = {
     snapshot,
     overlay,
+    otherFiles,
     connection: { url: repository, password: PASSWORD },
     readSnapshot: resticReader({ PATH }),
   };
@@ -216,6 +217,43 @@ describe('downloads', () => {
     const sizes = (await list('data')).map(({ path, size }) => `${path} ${size}`);
     expect(sizes.toSorted()).toEqual(['/data/db 10', '/data/db2 5', '/data/log 0']);
     expect(await list('/')).toMatchObject([{ path: '/data' }]);
+  });
+
+  test('the files beside a database are read from their later snapshot', async () => {
+    shell(`mkdir -p data/db/log; printf base > data/db/table; printf old > data/changed; touch data/gone
+      printf wal > data/db/log/1; printf base > data/app.db; touch data/{1..1100}`);
+    const { snapshot: base } = await backUp({ exclude: ['data/db/log'] });
+    const [paths, omitted] = [['data/db/log'], ['data/db', 'data/app.db', 'data/app.db-wal']];
+    const { snapshot: log } = await backUp({ kind: 'BackupOverlay', base, paths, files: {} });
+    shell(
+      `cd data; rm gone; printf later | tee changed added app.db app.db-wal db/table db/new; mkdir ../more`,
+    );
+    const { snapshot } = await backUp({ kind: 'BackupOverlay', base, paths: [], files: {}, omitted });
+    const { list, download } = await browse(base, { snapshot: log, paths }, { snapshot, omitted });
+    const names = async (folder: string) => (await list(folder)).map(({ path }) => path).toSorted();
+    const unpacked = fresh();
+
+    execFileSync('tar', ['x'], { cwd: unpacked, input: await download('/') });
+
+    const contents = {
+      added: 'later',
+      changed: 'later',
+      'app.db': 'base',
+      'db/table': 'base',
+      'db/log/1': 'wal',
+    };
+    for (const [name, content] of Object.entries(contents)) {
+      expect(String(await download(`data/${name}`))).toBe(content);
+      expect(fs.readFileSync(join(unpacked, 'data', name), 'utf8')).toBe(content);
+    }
+    expect(await names('/')).toEqual(['/data', '/more']);
+    expect((await names('data')).slice(1100)).toEqual([
+      '/data/added',
+      '/data/app.db',
+      '/data/changed',
+      '/data/db',
+    ]);
+    expect(await names('data/db')).toEqual(['/data/db/log', '/data/db/table']);
   });
 
   test('busy folders are listed, downloaded and restored by plain restic with the other files', async () => {
