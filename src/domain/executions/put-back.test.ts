@@ -61,6 +61,13 @@ test("busy folders are put back, unlike a database's overlay", () => {
   expect(problemOf('/site', overlaid({}))).toContain('files of a database');
 });
 
+test('a path that the snapshot of the other files omits is refused', () => {
+  const shared = { copy: { ...copy, restic: { otherFiles: { omitted: ['site/db'] } } } as PointVolume };
+
+  expect(problemOf('/site/uploads', shared)).toBeUndefined();
+  expect(problemOf('/site', shared)).toContain('files of a database');
+});
+
 test.each(['/site/uploads', '/site/db/app.db.txt', '/db/app.db'])(
   '%s beside a database is put back',
   (path) => {

@@ -6,6 +6,7 @@ import type { DatabasesSpec } from '../../api/v1alpha1/dr-scenario-databases.ts'
 import { dataMountOf, serversOf } from '../data/databases/data-mount.ts';
 import { locate } from '../data/databases/online-backup.ts';
 import { candidatesIn } from '../data/databases/recognise.ts';
+import type { CopySnapshots } from '../data/mover/repository.ts';
 import { pvcNameFromKey } from '../data/volumes/unprotected.ts';
 import type { PointVolume } from '../objects/point-format/point.ts';
 import { undoRequest } from './pvc-restore.ts';
@@ -37,6 +38,10 @@ export function whyNotPutBack(facts: PutBackFacts): string | undefined {
     ? `${pvc} is ReadWriteOncePod, so the mover cannot mount it beside its Pod. Stop that Pod, and restore again`
     : undefined;
 }
+
+/** The paths that `otherFiles` omits belong to databases, and are never put back. */
+export const sourceOf = ({ snapshot, overlay, otherFiles }: CopySnapshots) =>
+  otherFiles === undefined ? { snapshot, overlay } : { snapshot: otherFiles.snapshot };
 
 /**
  * Another PVC's undo would copy its files into this one, and remove those that share a name with what it had added.
@@ -83,6 +88,7 @@ function databasePaths({ claim, users, copy, databases }: PutBackFacts): readonl
   );
   const places = [...recorded, ...others].map((place) => place ?? { claim: key, path: '' });
   const paths = places.flatMap((place) => (place.claim === key ? place.path : []));
-  const { overlay } = copy.restic ?? {};
-  return overlay === undefined || overlay.isBusy ? paths : [...paths, ...overlay.paths];
+  const { overlay, otherFiles } = copy.restic ?? {};
+  const overlaid = overlay === undefined || overlay.isBusy ? [] : overlay.paths;
+  return [...paths, ...overlaid, ...(otherFiles?.omitted ?? [])];
 }

@@ -11,6 +11,7 @@ import {
   pathWithRestic,
   startMover,
 } from '../../../hack/harness/mover-process.ts';
+import { sourceOf } from '../../../src/domain/executions/put-back.ts';
 import { listTree, writeTree } from './tree.ts';
 
 const home = fs.mkdtempSync(join(tmpdir(), 'antipode-put-back-'));
@@ -65,6 +66,21 @@ test('a file returns with its folders, owner, mode and time, and only a path of 
   for (const path of ['/missing', '/latest/1.jpg'])
     expect(await putBack(path)).toMatchObject({ reason: 'PathUnusable' });
   expect(listTree(volume)).toBe(original);
+});
+
+test('the files beside a database return as they were after its copy, and that is undone', async () => {
+  shell('cd photos/2026; rm 1.jpg; echo later | tee 2.jpg added');
+  const [later, omitted] = [listTree(join(volume, 'photos')), ['private']];
+  const common = { point: 'p', owner: 'u', endedHosts: [], base: snapshot, paths: [], files: {} };
+  const added = await start({ ...common, kind: 'BackupOverlay', omitted }).result();
+  if (added.kind !== 'BackedUp') throw new Error(JSON.stringify(added));
+  const source = sourceOf({ snapshot, otherFiles: { snapshot: added.snapshot, omitted } });
+  shell('rm -r photos');
+
+  expect(await start(operationOf('a', '/photos', source)).result()).toEqual(CHANGED);
+  expect(listTree(join(volume, 'photos'))).toBe(later);
+  expect(await undo('b', 'a', '/photos')).toEqual(CHANGED);
+  expect(fs.existsSync(join(volume, 'photos'))).toBe(false);
 });
 
 test('a folder is merged, an undo and its undo are exact, and the replaced files expire after 30 days', async () => {

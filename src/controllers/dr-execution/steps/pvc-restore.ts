@@ -18,7 +18,7 @@ import { podsUsingPvc } from '../../../domain/data/volumes/pvc-users.ts';
 import { holdsBackPods } from '../../../domain/data/workloads/joint-start.ts';
 import { belongsTo } from '../../../domain/executions/fencing/pod-membership.ts';
 import { describeLacking } from '../../../domain/executions/protection/permissions.ts';
-import { mayUndo, whyNotPutBack } from '../../../domain/executions/put-back.ts';
+import { mayUndo, sourceOf, whyNotPutBack } from '../../../domain/executions/put-back.ts';
 import { excludedPathWarnings, restoredPvcKeys } from '../../../domain/executions/pvc-restore.ts';
 import { MOVER_NAMESPACE } from '../../../domain/objects/own-names.ts';
 import { conditionOf } from '../../../domain/objects/status.ts';
@@ -289,8 +289,7 @@ async function putBackRequest(
   const { restic } = copy;
   const request = { ...found, region, volumes, restic };
   const operation = { id: idOf(context), path };
-  const { snapshot, overlay } = restic;
-  if (undo === undefined) return { ...request, operation: { ...operation, source: { snapshot, overlay } } };
+  if (undo === undefined) return { ...request, operation: { ...operation, source: sourceOf(restic) } };
   const object = await deps.objective.get(EXECUTIONS, { namespace, name: undo }, signal);
   const [earlier] = object === undefined ? [] : executionView(object);
   if (earlier === undefined || !mayUndo(spec, objectKey(claim), earlier))
