@@ -193,12 +193,14 @@ test('the files of a container with another subPath are copied again after the l
 
 test('the files beside a SQLite WAL that was read after them are copied again', async () => {
   const result = { sqlite: { isNewerThanFiles: true } };
-  const { capture } = await aRegion({ detected: 'file *.db', result });
+  const { capture, tasks } = await aRegion({ detected: 'file *.db', result });
 
   expect(await capture()).toMatchObject({
     consistency: 'Application',
     restic: { otherFiles: { omitted: ['sub/db', 'sub/db-wal', 'sub/db-shm', 'sub/db-journal'] } },
   });
+  // No write waits for the last pass.
+  expect(tasks.map(({ bytesPerSecond }) => bytesPerSecond)).toEqual([1024, undefined, 1024]);
 });
 
 test('with a hook, the backup starts after the first pass, so that it has what the hook writes', async () => {

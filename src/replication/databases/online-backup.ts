@@ -114,9 +114,9 @@ export class OnlineBackups {
     return this.#bases.has(claim);
   }
 
-  /** Whether a database's writes may wait for a last pass over these PVCs that starts now. */
-  pausesWrites(claims: readonly string[]): boolean {
-    const hasSqlite = claims.some((claim) => this.#wholePart(claim).sqlite !== undefined);
+  /** Whether a database's writes may wait for these parts of a last pass, if they start now. */
+  pausesWrites(parts: ReadonlyMap<string, OnlinePart> = new Map()): boolean {
+    const hasSqlite = parts.values().some(({ sqlite }) => sqlite !== undefined);
     return hasSqlite || this.#members.some(({ isLocked, localCopy }) => isLocked && localCopy === undefined);
   }
 

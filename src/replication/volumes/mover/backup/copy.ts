@@ -177,7 +177,7 @@ async function copyAll(
   const { maxPods } = access.settings;
   // A frozen or stopped application, or the space of a log or local copy, must not wait for other scenarios.
   const isUrgent = pass.firstPass !== undefined || regions.isSourceFenced === true;
-  const mayPause = hasCaptureHooks(spec.replication.hooks) || online.pausesWrites(claims.map(keyOf));
+  const mayPause = hasCaptureHooks(spec.replication.hooks) || online.pausesWrites(pass.parts);
   const isUnlimited = regions.isSourceFenced === true || (isUrgent && mayPause);
   const scenarioLimit = parseBandwidth(spec.replication.schedule.maxBandwidth ?? '');
   const limits = [bandwidthShare(access), scenarioLimit && scenarioLimit / Math.min(claims.length, maxPods)];
