@@ -69,6 +69,12 @@ setup: |
     data=$(sql -c "SELECT setting FROM pg_settings WHERE name = 'data_directory'")
     data=${data:-$PGDATA}
   }
+  log_setting="SELECT setting FROM pg_settings WHERE name = 'log_directory' AND current_setting('logging_collector')::bool"
+  # Prints the folder of the server's messages, unless the data directory is in it.
+  log_folder() (
+    [ -n "$1" ] && cd "$data" && cd -P "$1" 2>/dev/null || exit 0
+    case $(readlink -f "$data")/ in "${PWD%/}"/*) ;; *) pwd ;; esac
+  )
   in_databases() {
     names=$(sql -c "SELECT datname FROM pg_database WHERE datallowconn AND NOT datistemplate AND has_database_privilege(oid, 'CONNECT')")
     one() { PGDATABASE=$2; "$1"; }
@@ -80,7 +86,7 @@ paths: |
   [ -d "$data" ] || fail "$PGUSER may not read data_directory, and PGDATA is not set"
   own=$(for path in "$data" "$data"/pg_tblspc/* "$data/pg_wal"; do [ ! -e "$path" ] || readlink -f "$path"; done)
   printf '%s\n' "$own"
-  report_other_files "$own"
+  report_other_files "$(printf '%s\n' "$own"; log_folder "$(sql -c "$log_setting")")"
 backup: |
   connect
   data=$(printf '%s\n' "$PATHS" | head -n 1)
@@ -209,10 +215,9 @@ backup: |
   for folder in base global pg_commit_ts pg_dynshmem pg_logical pg_multixact pg_notify pg_serial pg_snapshots pg_stat \
     pg_stat_tmp pg_subtrans pg_twophase pg_xact; do echo "logged $data/$folder"; done
   for folder in "$data"/pg_tblspc/*/PG_*; do [ ! -d "$folder" ] || echo "logged $(readlink -f "$folder")"; done
-  ask "SELECT setting FROM pg_settings WHERE name = 'log_directory' AND current_setting('logging_collector')::bool"
-  if [ -n "$reply" ] && folder=$(cd "$data" && cd -P "$reply" 2>/dev/null && pwd); then
-    case $data/ in "${folder%/}"/*) ;; *) echo "logged $folder" ;; esac
-  fi
+  ask "$log_setting"
+  folder=$(log_folder "$reply")
+  [ -z "$folder" ] || echo "logged $folder"
   # A standby's backup ends at the position in pg_control.
   printf 'last %s\n' "$data/global/pg_control" "$data/pg_replslot" "$wal"
   held_while keeps_wal

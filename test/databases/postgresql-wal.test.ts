@@ -97,6 +97,19 @@ test('every row has its file on the same PVC, also with plain restic', async () 
   ]);
 });
 
+test("the server's messages beside its data directory, as in Patroni's Spilo, are not copied again", async () => {
+  await using site = await Site.create();
+  const db = await site.start(server({ flags: '-c logging_collector=on -c log_directory=../pg_log' }));
+  await db.run('ls /data/pg_log/*.log');
+  using series = new PointSeries([db]);
+  await series.capture();
+  await db.run(psql(ROWS));
+
+  const { restic, hasNewBase } = await series.capture();
+
+  expect([hasNewBase, restic.otherFiles]).toEqual([[false], undefined]);
+});
+
 test('a tablespace that is created during a copy fails it, because its folder would count as other files', async () => {
   await using site = await Site.create();
   const db = await site.start(server());
