@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { API, DB, graph, service, WEB } from '../../../../test/support/graph/shop-objects.ts';
-import { aWorkload } from '../../../../test/support/objects.ts';
+import { anObject, aWorkload } from '../../../../test/support/objects.ts';
 import { buildGraph } from './order.ts';
 
 describe('likely edges', () => {
@@ -43,6 +43,16 @@ describe('likely edges', () => {
       `${API} likely needs ${WEB} (service-name-in-environment: spec.template.spec.containers[0].env[0].value "web"), but this dependency is ignored because it would create a cycle: ${API} -> ${WEB} -> ${API}`,
       `${WEB} likely needs ${API} (service-name-in-environment: spec.template.spec.containers[0].env[0].value "api"), but this dependency is ignored because it would create a cycle: ${WEB} -> ${API} -> ${WEB}`,
     ]);
+  });
+
+  it("are dropped when the StatefulSet behind a primary's Service calls its client", () => {
+    const master = anObject('Service', 'shop/master', { spec: { selector: { app: 'db', role: 'master' } } });
+    const objects = [calling('Deployment', 'shop/web', 'master'), master, service('web')];
+    const order = (host: string) =>
+      graph([...objects, calling('StatefulSet', 'shop/db', host)]).edges.map(({ from, to }) => [from, to]);
+
+    expect(order('master')).toContainEqual([WEB, DB]);
+    expect(order('web')).toEqual([]);
   });
 
   it('yield to explicit edges', () => {
