@@ -324,7 +324,7 @@ export class OnlineBackups {
         // A database whose place is unknown may have the whole PVC.
         .map((path) => locate(path, database) ?? { claim, path: '' })
         .flatMap((place) => (place.claim === claim ? place.path : []))
-        .flatMap((path) => (online === 'Sqlite' ? SQLITE_SUFFIXES.map((end) => path + end) : path)),
+        .flatMap((path) => (online === 'Sqlite' ? SQLITE_SUFFIXES.map((suffix) => path + suffix) : path)),
     );
     return omitted.includes('') ? [] : [[claim, { overlay: { base, paths: [], files: {}, omitted } }]];
   }
