@@ -68,9 +68,10 @@ export async function reconcileFencing(
   const isChecked = (): boolean => request === undefined || fencing.hasChecked(request);
   const isDeleted = object.metadata.deletionTimestamp !== undefined;
   if (isDeleted || view.hasReversed) resetReplication(key, context);
-  const mayHaveOrder = view.fence?.kind === 'PreviousUnreachable' && orders?.isWithdrawn !== true;
+  const mayHaveOrder = orderRequest !== undefined && orders?.isWithdrawn !== true;
   const isDone = (): boolean => isChecked() && !mayHaveOrder;
-  if (isDeleted) return { kind: 'stop', next: await finalizeScenario(view, isDone(), context, signal) };
+  if (isDeleted)
+    return { kind: 'stop', next: await finalizeScenario(view, isDone(), orders?.stopped, context, signal) };
 
   // The fence reconciler queues the scenario as soon as it has read them.
   if (mustLocate && !isChecked())
@@ -104,6 +105,7 @@ const FENCING_TIMEOUT = minutes(2);
 async function finalizeScenario(
   { inputs, fence }: FencingView,
   isChecked: boolean,
+  selfFenced: string | undefined,
   deps: Deps<'objective' | 'events' | 'clock' | 'log'>,
   signal: AbortSignal,
 ): Promise<Next> {
@@ -114,9 +116,8 @@ async function finalizeScenario(
   const waited = elapsed(fromRfc3339(object.metadata.deletionTimestamp ?? '') ?? now, now);
   if (isMoving(inputs) || (isBusy && waited < FENCING_TIMEOUT)) return after(seconds(1));
   const scenario = identityOf(inputs);
-  const fencedRegions = (status.gates ?? [])
-    .map(({ region }) => region)
-    .filter((region) => isFencedIn(status, region));
+  const seen = (status.gates ?? []).flatMap(({ region }) => (isFencedIn(status, region) ? region : []));
+  const fencedRegions = [...new Set(seen.concat(selfFenced ?? []))];
   const isUnsettled = fence !== undefined && fence.kind !== 'Fenced';
   const message = [
     fencedRegions.length === 0

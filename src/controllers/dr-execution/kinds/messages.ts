@@ -53,7 +53,8 @@ const RESUME_ADVICE = `${OBJECTS_KEPT} Fix the cause, then create another DRExec
 
 const KEEPS_OBJECTS: Pick<Messages, 'cancelled' | 'orphaned' | 'overtaken'> = {
   cancelled: () => 'restored objects are kept',
-  orphaned: () => 'restored objects are kept',
+  orphaned: (steps) =>
+    `restored objects are kept${hasBegun(steps, 'SelfFence') ? ', and the source may have fenced itself' : ''}`,
   overtaken: (_, { recoveryRegion }) =>
     `no further objects are restored in ${recoveryRegion}, and those already restored are kept`,
 };

@@ -28,12 +28,14 @@ interface OrderRequest {
   readonly wanted?: { readonly order: FenceOrder; readonly mayOrder: boolean };
   /** The active region, unless the operator has read its fence. */
   readonly unseen?: string | undefined;
+  readonly isDeleted?: boolean;
 }
 
 interface Standing {
   readonly result?: OrderResult | undefined;
-  /** The active region, if it has fenced itself. */
+  /** The active region, or that of a withdrawn order, if it has fenced itself. */
   readonly stopped?: string | undefined;
+  /** The scenario is deleted, and has no order any more. */
   readonly isWithdrawn?: boolean;
   readonly refreshAfter: Millis;
 }
@@ -61,7 +63,8 @@ export function orderRequestOf(
     cluster ? { region, cluster, isAnswering: isSelfFencing } : [],
   );
   const label = scenarioLabel(scenario);
-  if (request === undefined || object.metadata.deletionTimestamp) return { label, epoch, agents };
+  const isDeleted = object.metadata.deletionTimestamp !== undefined;
+  if (request === undefined || isDeleted) return { label, epoch, agents, isDeleted };
   const { placement, fences, mayOrder = false } = found ?? {};
   const isRead = (placement?.epoch ?? 0) >= (request.placement?.epoch ?? 0);
   const { region: active } = request.placement?.active ?? request.spec.source;
@@ -104,7 +107,7 @@ export const createStandingOrders = (
 
 /** @throws StoreError, KubeError */
 async function synchronize(
-  { label, epoch, agents, wanted, unseen }: OrderRequest,
+  { label, epoch, agents, wanted, unseen, isDeleted = false }: OrderRequest,
   store: Store,
   signal: AbortSignal,
 ): Promise<Standing> {
@@ -121,12 +124,14 @@ async function synchronize(
       result = resultFor(report, wanted.order);
       // A silent agent's confirmation may be of a fence that is long gone.
       if (!isAnswering && result?.state === 'Fenced') result = undefined;
-    } else if (stored !== undefined && region === unseen) {
+    } else if (stored !== undefined) {
       const move = { ...stored.move, closedAt: undefined };
-      await mailbox.order({ ...stored, move, token: undefined }, signal);
-      if (isAnswering && (resultFor(report, stored)?.state ?? 'Removed') !== 'Removed') stopped = region;
-    } else if (stored !== undefined) await mailbox.withdraw(label, signal);
+      if (region === unseen) await mailbox.order({ ...stored, move, token: undefined }, signal);
+      else await mailbox.withdraw(label, signal);
+      const hasObeyed = isAnswering && (resultFor(report, stored)?.state ?? 'Removed') !== 'Removed';
+      if (hasObeyed && (region === unseen || isDeleted)) stopped = region;
+    }
   }
   const interval = wanted?.mayOrder ? AWAITING_INTERVAL : RECHECK_INTERVAL;
-  return { result, stopped, isWithdrawn: !wanted, refreshAfter: isAwaited ? interval : IDLE_INTERVAL };
+  return { result, stopped, isWithdrawn: isDeleted, refreshAfter: isAwaited ? interval : IDLE_INTERVAL };
 }
