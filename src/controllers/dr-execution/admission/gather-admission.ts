@@ -13,7 +13,7 @@ import { nextEpoch } from '../../../domain/executions/fencing/epochs.ts';
 import { type Executed, placementAfter } from '../../../domain/executions/fencing/placement.ts';
 import { attemptedAfter, unfencedSides } from '../../../domain/executions/fencing/unfenced-regions.ts';
 import type { PublishedTargets } from '../../../domain/graph/dns/desired.ts';
-import { accessProblem } from '../../../domain/records/access/spec.ts';
+import { accessProblem, fenceAccessProblem } from '../../../domain/records/access/spec.ts';
 import { blocks } from '../../../domain/records/journal/plan-kind.ts';
 import { oriented, reversalOf } from '../../../domain/records/scenario/reverse-replication.ts';
 import { listPublishedRecords } from '../../../recovery/dns/external-dns.ts';
@@ -79,6 +79,8 @@ export interface AdmissionWorld {
   readonly executionUid: string;
   /** Default: the application was never moved. */
   readonly whereabouts?: MoveHistory;
+  /** Whether the access rules let the scenario fence its source. */
+  readonly mayFenceSource?: boolean | undefined;
   /** The recovery point of the last successful DR test, if any. */
   readonly lastProven?: string | undefined;
   /** Empty when there is no scenario. */
@@ -129,7 +131,10 @@ export async function gatherAdmission(
       : [],
   ]);
   const whereabouts = moveHistoryOf(scenario?.status ?? {}, others, scenario?.uid);
+  const requester = { namespace: execution.namespace, policy: accessPolicy };
+  const side = acceptedSpec && { ...acceptedSpec.source, namespaces: acceptedSpec.resources.namespaces };
   return {
+    mayFenceSource: side && fenceAccessProblem(side, source.access, requester) === undefined,
     executionUid: execution.object.metadata.uid ?? '',
     lastProven: scenario?.status.proven?.recoveryPoint,
     scenarioUid: scenario?.uid ?? '',
@@ -147,8 +152,7 @@ export async function gatherAdmission(
         ...scenarioFactsOf(scenario, others, { ...execution.spec, name: execution.name }),
         acceptedSpec,
         points: knownPoints(objects, scenario.status, accepted).offered,
-        checkAccess: (used, regions) =>
-          accessProblem(used, { namespace: execution.namespace, policy: accessPolicy, ...regions }),
+        checkAccess: (used, regions) => accessProblem(used, { ...requester, ...regions }),
       },
       running: others.filter(blocks(execution.spec.kind)).map((other) => other.name),
       source,

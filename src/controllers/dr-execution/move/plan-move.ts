@@ -25,7 +25,7 @@ export interface PlannedMove {
 }
 
 export function planMove(
-  { facts, whereabouts = { epoch: 0 } }: AdmissionWorld,
+  { facts, whereabouts = { epoch: 0 }, mayFenceSource = false }: AdmissionWorld,
   spec: DRScenarioSpec,
   point: TransformedPoint,
 ): PlannedMove {
@@ -43,8 +43,9 @@ export function planMove(
   const { closable } = fenceOf(from.region) ?? {};
   const closes =
     isPlanned || (facts.source.isUnreachable !== true && closable !== false && from.tooMany !== true);
-  const mayOrder =
-    !isPlanned && closable === true && from.tooMany !== true && facts.source.isSelfFencing === true;
+  // A scenario that was created while its source was cut off has never read that region's permissions.
+  const mayFence = (closable ?? mayFenceSource) && from.tooMany !== true;
+  const mayOrder = !isPlanned && mayFence && facts.source.isSelfFencing === true;
   const agent = mayOrder ? facts.source.clusterUid : undefined;
   const continues = !isPlanned && [placement, attempted].some((one) => one?.active.region === target);
   const hasSamePoint = unfinished?.plan.pointDigest === point.digest;
