@@ -25,6 +25,8 @@ const ofOlderPoint = { ...firstAttempt, plan: { ...firstAttempt.plan, pointDiges
 interface Before {
   /** Whether the source answers. */
   readonly answers?: true;
+  /** The source has a fence agent, and the access rules allow or forbid a fence there. */
+  readonly mayFenceSource?: boolean;
   readonly recoveryPoint?: string;
   readonly unfenced?: readonly Side[];
   readonly closable?: boolean;
@@ -37,6 +39,8 @@ interface Before {
 
 function planned(kind: string, before: Before) {
   const region = { verdict: 'Healthy', since: undefined, message: '' } as const;
+  const { mayFenceSource } = before;
+  const agent = mayFenceSource !== undefined && { isSelfFencing: true, clusterUid: 'uid' };
   const facts = {
     spec: drExecutionSpec.parse({ scenario: 'shop', kind, recoveryPoint: before.recoveryPoint }),
     automatic: false,
@@ -47,7 +51,7 @@ function planned(kind: string, before: Before) {
       unfinished: before.unfinished,
     },
     running: [],
-    source: { ...region, isUnreachable: before.answers !== true },
+    source: { ...region, isUnreachable: before.answers !== true, ...agent },
     recovery: region,
     now: instant(0),
   };
@@ -59,13 +63,15 @@ function planned(kind: string, before: Before) {
     fences,
     unfenced: before.unfenced ?? [],
   };
-  const world = { facts, whereabouts, executionUid: '', scenarioUid: '', names: [] };
+  const world = { facts, whereabouts, mayFenceSource, executionUid: '', scenarioUid: '', names: [] };
   return planMove(world, scenarioSpec, transformedPoint(openPoint(), []));
 }
 
 test.each<[string, string, string, Before]>([
   ['Failover', 'to a new region', '', {}],
   ['Failover', 'from a source that answers', 'close capture', { answers: true }],
+  ['Failover', 'from a cut-off source that it has never read', 'self-fence', { mayFenceSource: true }],
+  ['Failover', 'from such a source that it may not fence', '', { mayFenceSource: false }],
   ['Failover', 'to an earlier point', 'close', { answers: true, recoveryPoint: 'earlier' }],
   [
     'Failover',
