@@ -1,5 +1,5 @@
 /** The step in which a failover has the source's fence agent stop the application, because `close` could not. */
-import { seconds } from '../../../domain/base/time.ts';
+import { between, seconds } from '../../../domain/base/time.ts';
 import { placementAt } from '../../../domain/executions/fencing/epochs.ts';
 import {
   isUnanswered,
@@ -64,8 +64,13 @@ async function order(context: StepContext, signal: AbortSignal): Promise<Observa
   if (result === undefined) {
     // An agent that is only late must find the order, because no other is written until the failover ends.
     await agent.mailbox.order({ ...wanted, token: agent.report.challenge }, signal);
-    if (!isUnanswered(agentPings.get(move.agent), agent.report, clock.tick())) return undefined;
-    return { kind: 'failed', message: `${plan.sourceRegion} does not answer through the bucket` };
+    const [ping, now] = [agentPings.get(move.agent), clock.tick()];
+    if (isUnanswered(ping, agent.report, now))
+      return { kind: 'failed', message: `${plan.sourceRegion} does not answer through the bucket` };
+    // A ping during this step may have voided the order, and the agent then needs another round.
+    const isRepeated = ping && between(ping.at, now) < Math.min(context.age, 2 * MAX_AGENT_SILENCE);
+    const message = `waiting for the fence agent in ${plan.sourceRegion}`;
+    return isRepeated && ping.earlierEcho !== agent.report.echo ? { kind: 'waiting', message } : undefined;
   }
   const { state, message } = result;
   if (state === 'Fenced') return { kind: 'done', message };
