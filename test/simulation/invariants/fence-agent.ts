@@ -148,6 +148,11 @@ export function watchOverlap(
 ): () => void {
   const startedAt = world.now;
   let isWatching = world.homeOf(application) === source && world.faults.has(`partition ${source.name}`);
+  const isCutAtSetup = world.faults.periods.some(
+    ({ name, from }) => name === `partition ${source.name}` && from <= START + SETUP_MILLIS,
+  );
+  // The operator could never tell its agent where the bucket is.
+  if (isCutAtSetup && configOf(source) === undefined) isWatching = false;
   const target = world.otherRegion(source);
   target.api.onChange(({ object }) => {
     if (!isWatching || object.kind !== 'Pod' || !serves(target, application)) return;
