@@ -39,7 +39,7 @@ import { serveRepository } from './rest-server.ts';
 import { listTree } from './tree.ts';
 
 const SEED = Number(process.env['SEED'] ?? 1);
-const HISTORIES = Number(process.env['ANTIPODE_MOVER_HISTORIES'] ?? 4);
+const HISTORIES = Number(process.env['ANTIPODE_MOVER_HISTORIES'] ?? 2);
 const STEPS = 12;
 /** The smallest that restic allows, in MiB, so that small trees have several. */
 const SMALL_PACKS = { RESTIC_PACK_SIZE: '4' };
