@@ -1,8 +1,10 @@
 import { expect, test } from 'vitest';
 import { depsOf, worldOf } from '../../../../test/support/dr-execution/world.ts';
 import { memoryCluster } from '../../../../test/support/memory-cluster.ts';
+import { aScenario } from '../../../../test/support/overview/fixtures.ts';
 import { at } from '../../../api/fields.ts';
 import { pendingStep } from '../../../domain/records/journal/step-kinds.ts';
+import { orderScenarios } from '../../../domain/records/scenario/order.ts';
 import { controlMembers, memberOf, observeMember } from './members.ts';
 
 test.each([
@@ -60,4 +62,28 @@ test.for([
   });
 
   expect(await observeMember(step, pass, new AbortController().signal)).toMatchObject({ kind });
+});
+
+test("a member may start its own PVCs empty, and does not name another team's", () => {
+  const scenarios = ['shop', 'blog'].map((name) => {
+    const scenario = aScenario({}, [], name);
+    const spec = { ...scenario.spec, resources: { ...scenario.spec.resources, namespaces: [name] } };
+    return { ...scenario, namespace: `team-${name}`, spec };
+  });
+  const order = new Map(orderScenarios(scenarios).map((one) => [one.key, one]));
+  const steps = [...order.keys()].toSorted().map((key) => pendingStep('Scenario', key));
+  const { execution } = worldOf([]);
+  const acceptEmpty = ['shop/cache', 'blog/drafts', 'blog/web/scratch', 'unselected/assets'];
+  const pass = {
+    execution: { ...execution, spec: { ...execution.spec, acceptEmpty } },
+    group: { region: 'west', allNamespaces: true },
+    steps,
+    order,
+    deps: depsOf({}),
+  };
+
+  expect(steps.map((step) => memberOf(step, pass).spec.acceptEmpty)).toEqual([
+    ['blog/drafts', 'blog/web/scratch', 'unselected/assets'],
+    ['shop/cache', 'unselected/assets'],
+  ]);
 });

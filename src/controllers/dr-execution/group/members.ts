@@ -167,7 +167,7 @@ const scenariosIn = ({ steps, order }: Pick<GroupPass, 'steps' | 'order'>): read
 export function memberOf(step: StepStatus, pass: GroupPass): Execution {
   const { execution, group, order } = pass;
   const { namespace, name, object } = execution;
-  const { kind, recoveryPoint, skipPreflight, acceptEmpty, reason } = execution.spec;
+  const { kind, recoveryPoint, skipPreflight, reason } = execution.spec;
   const own = order.get(subjectOf(step))?.scenario;
   const partOf = {
     namespace,
@@ -177,7 +177,14 @@ export function memberOf(step: StepStatus, pass: GroupPass): Execution {
       own && { testNamespaces: knownNamespaces(asOf(own, recoveryPoint), scenariosIn(pass)) }),
   };
   const from = kind === 'Failover' || kind === 'Switchover' ? group.region : undefined;
-  const scenario = scenarioOfStep(step).name;
+  const { namespace: team, name: scenario } = scenarioOfStep(step);
+  // Its team can read the execution, so that must not name the PVCs of other teams.
+  const acceptEmpty = execution.spec.acceptEmpty?.filter((pvc) => {
+    const owners = scenariosIn(pass).filter((one) =>
+      currentNamespaces(one).includes(pvc.split('/')[0] ?? ''),
+    );
+    return owners.length === 0 || owners.some((one) => one.namespace === team);
+  });
   const spec = { scenario, kind, from, recoveryPoint, skipPreflight, acceptEmpty, reason, partOf };
   const metadata = { ...memberKey(execution, step) };
   return {
