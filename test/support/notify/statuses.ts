@@ -68,6 +68,8 @@ export function anExecution(parts: ExecutionParts = {}): KubeObject {
       phase,
       startedAt: minute(started),
       message: 'how it went',
+      ...(kind === 'Test' &&
+        phase === 'Failed' && { conditions: [{ type: 'Complete', reason: 'StepsFailed' }] }),
       plan: { sourceRegion: 'eu-west', recoveryRegion: 'eu-north' },
       steps: names.map((at, index) => ({
         id: `dns/shop-${index}.example.com`,

@@ -6,7 +6,7 @@ import type { DRScenarioReason } from '../../../api/v1alpha1/reasons/dr-scenario
 import { type ConditionUpdate, findCondition } from '../../base/conditions.ts';
 import { elapsed, formatDuration, fromRfc3339, type Instant, type Millis } from '../../base/time.ts';
 import { describeCoverage } from '../../data/databases/test-coverage.ts';
-import { INCONCLUSIVE, inconclusiveReason } from '../../records/journal/ended.ts';
+import { hasFailedSteps, INCONCLUSIVE, inconclusiveReason } from '../../records/journal/ended.ts';
 import { isDrTest } from '../../records/journal/plan-kind.ts';
 import { neededOperator } from '../../records/journal/serving.ts';
 import { provenAtIn } from './tested-region.ts';
@@ -82,13 +82,7 @@ export const testedPoints = (executions: readonly TestView[]): ReadonlyMap<strin
       ),
   );
 
-/** Returns the last DR test that passed or failed. One that was aborted by a failover has no result. */
-function lastConclusiveTest(tests: readonly TestView[]): TestView | undefined {
-  return tests.find(({ status: { phase, conditions = [] } }) => {
-    const why = findCondition(conditions, 'Complete')?.reason;
-    return phase === 'Succeeded' || (phase === 'Failed' && why === 'StepsFailed');
-  });
-}
+const hasResult = ({ status }: TestView): boolean => status.phase === 'Succeeded' || hasFailedSteps(status);
 
 /**
  * Returns undefined if the schedule is off and no DR test has a result.
@@ -102,7 +96,7 @@ export function drTestCondition(
   now: Instant,
   untested?: string,
 ): ConditionUpdate | undefined {
-  const last = lastConclusiveTest(testsOf(executions, scenarioUid));
+  const last = testsOf(executions, scenarioUid).find(hasResult);
   if (last !== undefined && !hasPassed(last.status)) {
     const { phase, conditions, message } = last.status;
     if (phase === 'Failed')

@@ -9,6 +9,10 @@ export const isEndPhase = (phase: string | undefined): boolean => ENDED.has(phas
 export const hasEnded = ({ status }: { readonly status: Pick<DRExecutionStatus, 'phase'> }): boolean =>
   isEndPhase(status.phase);
 
+/** A DR test that was cancelled or aborted has the phase Failed too, but shows nothing about a failover. */
+export const hasFailedSteps = ({ phase, conditions }: Unparsed<DRExecutionStatus>): boolean =>
+  phase === 'Failed' && findCondition(conditions, 'Complete')?.reason === 'StepsFailed';
+
 /** The reasons of a DR test that has not passed, although no step failed. They are also reasons of `Proven`. */
 export const INCONCLUSIVE = ['NothingRan', 'DataNotVerified'] as const;
 

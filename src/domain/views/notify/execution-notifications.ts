@@ -10,7 +10,7 @@ import { findCondition } from '../../base/conditions.ts';
 import { firstFew } from '../../base/first-few.ts';
 import { latestOf } from '../../base/time.ts';
 import { isFailoverBlocked } from '../../executions/admission/admit.ts';
-import { executionCause } from '../../records/journal/ended.ts';
+import { executionCause, hasFailedSteps } from '../../records/journal/ended.ts';
 import { awaitsCutover, isDrTest, MOVES } from '../../records/journal/plan-kind.ts';
 import { type Content, createNotification, type StatusNotification } from './notification.ts';
 
@@ -163,8 +163,8 @@ function ended(facts: Facts): Content | undefined {
   };
 }
 
-function drTestFailed({ spec, scenario, source, until, phase, message }: Facts): Content | undefined {
-  if (!isDrTest(spec) || phase !== 'Failed' || until === undefined) return undefined;
+function drTestFailed({ spec, status, scenario, source, until, message }: Facts): Content | undefined {
+  if (!isDrTest(spec) || !hasFailedSteps(status) || until === undefined) return undefined;
   return {
     event: 'ProofFailed',
     since: until,

@@ -87,9 +87,21 @@ describe('the status of an execution', () => {
     ],
     ['a Restore', anExecution({ kind: 'Restore', phase: 'Failed', finished: 9 }), []],
     ['a successful DR test', anExecution({ kind: 'Test', phase: 'Succeeded', finished: 9 }), []],
-    ['a failed DR test', anExecution({ kind: 'Test', phase: 'Failed', finished: 9 }), ['ProofFailed']],
   ])('yields the expected events for %s', (_what, execution, events) => {
     expect(eventsOf(execution)).toEqual(events);
+  });
+
+  it.each([
+    ['StepsFailed', ['ProofFailed']],
+    ['FailoverBegan', []],
+    ['Cancelled', []],
+    ['ScenarioDeleted', []],
+    ['OtherVersion', []],
+  ])('yields, for a DR test that has ended with %s, the events %j', (reason, events) => {
+    const test = anExecution({ kind: 'Test', phase: 'Failed', finished: 9 });
+    const conditions = [{ type: 'Complete', status: 'False', reason, lastTransitionTime: minute(9) }];
+
+    expect(eventsOf({ ...test, status: { ...fieldsAt(test, 'status'), conditions } })).toEqual(events);
   });
 
   it.each([
