@@ -116,6 +116,11 @@ describe('by default', () => {
     ],
     ['with an operator', { verification: { customResources: ['Kafka.kafka.strimzi.io'] } }, {}],
     ['without a recovery cluster', {}, { status: { ...protectedSince(0), noStandby: true } }],
+    [
+      'in a region that does not allow DR tests',
+      {},
+      { status: { ...protectedSince(0), gates: [{ region: 'north', lacks: ['recovery.tests'] }] } },
+    ],
     ['if the application calls another', {}, { status: { ...protectedSince(0), calls } }],
     ['if it declares a dependency', { dependencies: { after: ['auth'] } }, {}],
     ['if a database waits for a manual step', {}, { status: { ...protectedSince(0), volumes: [vault] } }],
@@ -123,6 +128,12 @@ describe('by default', () => {
     ['before the RPO was ever met', {}, { status: {} }],
   ])('does not test %s', (_, fields, changes) => {
     expect(startsWithin(WEEK, changes, specWith(fields))).toEqual([]);
+  });
+
+  it('tests although the source does not allow DR tests', () => {
+    const schedule = testScheduleOf(specWith(), { gates: [{ region: 'west', lacks: ['recovery.tests'] }] });
+
+    expect(schedule.kind).toBe('default');
   });
 
   it('tests a database whose manual step a hook can take', () => {

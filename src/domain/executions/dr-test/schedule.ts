@@ -30,7 +30,7 @@ export type TestSchedule =
   /** A test starts only in the hour after `timeOfDay` (UTC), which spreads the scenarios over the day. */
   | { readonly kind: 'default'; readonly every: Millis; readonly timeOfDay: Millis };
 
-type Status = Pick<DRScenarioStatus, 'calls' | 'noStandby' | 'proven' | 'rpoHistory' | 'volumes'>;
+type Status = Pick<DRScenarioStatus, 'calls' | 'gates' | 'noStandby' | 'proven' | 'rpoHistory' | 'volumes'>;
 
 export function testScheduleOf(spec: DRScenarioSpec, status: Status, scenarioUid = ''): TestSchedule {
   const every = testInterval(spec);
@@ -44,10 +44,12 @@ export function testScheduleOf(spec: DRScenarioSpec, status: Status, scenarioUid
 
 /** A test that nobody asked for must not be able to reach production, or fail although a failover would work. */
 function whyNotByDefault(spec: DRScenarioSpec, status: Status): string | undefined {
-  const { calls = [], noStandby, volumes } = status;
+  const { calls = [], gates = [], noStandby, volumes } = status;
   const { verification, dependencies, recovery, resources, replication } = spec;
   const { infer, after = [], ignore = [] } = dependencies;
   if (noStandby === true) return `${recovery.region} has no cluster`;
+  if (gates.some(({ region, lacks }) => region === recovery.region && lacks?.includes('recovery.tests')))
+    return `the chart in ${recovery.region} does not have recovery.tests=true`;
   const { withoutIsolation, allowEgress = [], customResources } = verification;
   const loosened =
     (withoutIsolation && 'withoutIsolation') ||
