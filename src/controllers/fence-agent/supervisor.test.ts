@@ -78,7 +78,7 @@ function supervised(scenarios: readonly KubeObject[], abilities: Partial<Store> 
     clusters: { region: () => ({ kind: 'available', cluster: inRegion.cluster }) },
     place: { azure: { account: 'backups', container: 'points', credentialsSecret: 'own' } },
     stores: { at: ({ filesystem }) => (filesystem ? directoryStore('/nonexistent') : store) },
-    secrets: async (name) => ({ accountKey: name, unrelated: 'password' }),
+    secrets: async (name) => (name === 'missing' ? undefined : { accountKey: name, unrelated: 'password' }),
     random: () => 1 / (2 + count++),
   });
   const config = () =>
@@ -115,6 +115,9 @@ test.each([
   ['movers only for another store', [aScenario('team', { path: '/team' })], undefined],
   ["movers with the operator's key", [aScenario('team', { path: '/team' }), aScenario(undefined)], 'own'],
   ['movers with a second key', [aScenario(undefined), aScenario('second')], 'second'],
+  ['one second key that is missing', [aScenario('missing'), aScenario('second')], 'second'],
+  ["a missing second key, and the operator's", [aScenario('missing'), aScenario(undefined)], 'own'],
+  ['only a missing second key', [aScenario('missing')], undefined],
 ])('the agent of a region with %s gets no further access', async (_, scenarios, accountKey) => {
   const { check, config } = supervised(scenarios);
 

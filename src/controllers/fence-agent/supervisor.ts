@@ -183,7 +183,10 @@ async function configFor(
   const { store, secrets, place = {} } = deps;
   const { s3 } = place;
   const { credentialsSecret } = s3 ?? place.azure ?? place.gcs ?? {};
-  const moverKeys = moverKeysIn(region, deps);
+  // One scenario that names a missing Secret must not leave the whole region without an agent.
+  const moverKeys: (string | undefined)[] = [];
+  for (const name of new Set(moverKeysIn(region, deps)))
+    if (name === undefined || (await secrets(name, signal)) !== undefined) moverKeys.push(name);
   const isOwn = (name = credentialsSecret): boolean => name === credentialsSecret;
   const secondKey = moverKeys.find((name) => !isOwn(name));
   const read = async (name: string | undefined, ...keys: string[]): Promise<Fields | undefined> => {
