@@ -1,22 +1,24 @@
 /** Runs the operator's execution controller for one failover, with the user's credentials. */
 
 import { setMaxListeners } from 'node:events';
+import { scenarioLabel } from '../../api/ownership.ts';
 import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
 import { drExecutionReconciler } from '../../controllers/dr-execution/controller.ts';
 import { type ExecutionDeps, standaloneDeps } from '../../controllers/dr-execution/deps.ts';
 import { createHookRuns, HOOKS_DEADLINE } from '../../controllers/dr-execution/running/hook-runs.ts';
 import { platformReads } from '../../controllers/shared-controllers.ts';
 import { type Clock, seconds } from '../../domain/base/time.ts';
-import { OPEN_TO_ALL } from '../../domain/records/access/grant.ts';
+import { OPEN_TO_ALL, type RegionAccess } from '../../domain/records/access/grant.ts';
 import type { Outside } from '../../outside/outside.ts';
 import { externalDnsPublisher } from '../../recovery/dns/external-dns.ts';
-import type { OpenPoint } from '../../replication/engine.ts';
+import type { OpenPoint, Regions } from '../../replication/engine.ts';
 import { createEngines } from '../../replication/engines.ts';
 import { summaryOf } from '../../replication/points/list.ts';
 import { withConfirmation } from '../../replication/points/ownership-marker.ts';
 import { clusterLimits } from '../../replication/restore/cluster-limits.ts';
 import { createTransfers } from '../../replication/volumes/transfers.ts';
 import type { Cluster, Clusters } from '../../system/kube/cluster.ts';
+import { confinedCluster } from '../../system/kube/confined-cluster.ts';
 import { runController } from '../../system/kube/controller/controller-loop.ts';
 import { after, type Key } from '../../system/kube/controller/reconciler.ts';
 import { createWorkQueue, RETRY_BACKOFF } from '../../system/kube/controller/work-queue.ts';
@@ -38,6 +40,8 @@ export interface EmergencyDeps extends Pick<ExecutionDeps, 'agentPings' | 'isReh
   readonly target: Cluster;
   /** Named after its context. Undefined if it does not answer, or must be left alone. */
   readonly source: Cluster | undefined;
+  /** They confine the final capture, as they did the operator's. */
+  readonly sourceRules: RegionAccess;
   readonly point: OpenPoint;
   readonly store: Store;
   /** The same store as mover Pods reach it. */
@@ -91,6 +95,10 @@ const isTransient = (error: unknown): error is KubeError =>
 function executionDeps(deps: EmergencyDeps): Omit<ExecutionDeps, 'hooks' | 'lifetime'> {
   const { objective, target, source, point, store, place, secrets, clock, random, log, outside } = deps;
   const { objective: objectiveUid, name, sourceRegion, scenarioRecord: record } = point.manifest;
+  const [{ sourceRules: rules }, { scenario: owner }] = [deps, point.manifest];
+  const grant = rules && { region: sourceRegion, namespace: owner.namespace, rules };
+  const confined = (from: Regions): Regions =>
+    grant ? { ...from, source: confinedCluster(from.source, grant, [scenarioLabel(owner)]) } : from;
   const regions = [target, source && { ...source, name: sourceRegion }];
   const clusters: Clusters = {
     objective,
@@ -131,7 +139,9 @@ function executionDeps(deps: EmergencyDeps): Omit<ExecutionDeps, 'hooks' | 'life
     engine: (spec) => {
       const { engine } = engines.of(spec);
       // The final capture must record the whole scenario, and the one that runs here lacks its DNS records.
-      return { ...engine, capture: (scenario, ...rest) => engine.capture({ ...scenario, record }, ...rest) };
+      const capture: typeof engine.capture = (scenario, used, from, signal) =>
+        engine.capture({ ...scenario, record }, used, confined(from), signal);
+      return { ...engine, capture };
     },
     restorer: (spec) => engines.of(spec).restorer,
     mover: (spec) => engines.of(spec).mover,
@@ -140,6 +150,7 @@ function executionDeps(deps: EmergencyDeps): Omit<ExecutionDeps, 'hooks' | 'life
       // The point is chosen and open already, and other points must not be able to block it.
       return {
         ...points,
+        verify: (final, used, from, signal) => points.verify(final, used, confined(from), signal),
         list: async (_, reading) => [await withConfirmation(summaryOf(point), store, reading)],
         open: async (wanted, opening) => (wanted === name ? point : points.open(wanted, opening)),
       };

@@ -12,9 +12,10 @@ import { releasedBucket, releasedObjects } from '../../../test/support/released.
 import { anEnded, plan } from '../../../test/support/report/execution.ts';
 import { directoryStore } from '../../../test/support/store/directory-store.ts';
 import { withoutKey } from '../../../test/support/store/keyring.ts';
+import { SCENARIO_LABEL, scenarioLabel } from '../../api/ownership.ts';
 import { drExecutionSpec } from '../../api/v1alpha1/dr-execution.ts';
 import { MASS_DELETION_MARKER } from '../../domain/data/points/source-losses.ts';
-import { AGENT_SECRET } from '../../domain/objects/own-names.ts';
+import { AGENT_SECRET, MOVER_NAMESPACE, regionalCopyPrefix } from '../../domain/objects/own-names.ts';
 import { systemOutside } from '../../outside/system-outside.ts';
 import { AGENTS } from '../../recovery/fencing/agent-mailbox.ts';
 import { fenceBinding, fencePolicy } from '../../recovery/fencing/policy.ts';
@@ -195,14 +196,25 @@ test.each([
   });
 });
 
-test('a rehearsal is refused in the cluster of a region', async () => {
+const REGIONAL_COPY = {
+  namespace: MOVER_NAMESPACE,
+  name: `${regionalCopyPrefix(shop.namespace)}0123.0-0`,
+  labels: { [SCENARIO_LABEL]: scenarioLabel(shop) },
+};
+
+test.each([
+  ['a connected fence agent', { metadata: AGENT_SECRET, data: { config: btoa('{}') } }, true],
+  ["the scenario's regional copy", { metadata: REGIONAL_COPY }, true],
+  ['only the chart', { metadata: AGENT_SECRET }, false],
+  ["the mover's Secret of an earlier rehearsal", { metadata: { ...REGIONAL_COPY, name: 'mover' } }, false],
+])('a cluster with %s refuses a rehearsal only if an operator uses it', async (_, secret, isRefused) => {
   const home = await mkdtemp(join(tmpdir(), 'antipode-region-'));
   onTestFinished(() => rm(home, { recursive: true }));
   await makePoint(withoutKey(directoryStore(home)), 0, 'value', new AbortController().signal);
   const target = memoryCluster('eu-north', { '': ['Namespace', 'ConfigMap', 'Secret', 'Pod'] });
-  target.put({ apiVersion: 'v1', kind: 'Secret', metadata: AGENT_SECRET, data: { config: btoa('{}') } });
+  target.put({ apiVersion: 'v1', kind: 'Secret', ...secret });
 
-  const { code, stderr } = await run(
+  const { stdout, stderr } = await run(
     ['recover', `${shop.namespace}/${shop.name}`, '--store', home, '--filename', 'new.yaml', '--rehearsal'],
     {
       answer: 'no',
@@ -211,7 +223,8 @@ test('a rehearsal is refused in the cluster of a region', async () => {
     },
   );
 
-  expect([code, stderr]).toEqual([1, expect.stringContaining('is a region of an installation')]);
+  expect(stderr.includes('is a region of an installation')).toBe(isRefused);
+  expect(stdout.includes('recovery point: ')).toBe(!isRefused);
 });
 
 test('the prompt says why the source cannot be ordered to fence itself', async () => {

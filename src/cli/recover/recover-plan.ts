@@ -1,6 +1,7 @@
 /** Gathers what `antipode recover` needs from the store and the target cluster, and describes it. Changes nothing. */
 
 import { textAt } from '../../api/fields.ts';
+import { SCENARIO_LABEL, scenarioLabel } from '../../api/ownership.ts';
 import { type DRScenarioSpec, drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
 import { placement as placementSchema } from '../../api/v1alpha1/placement.ts';
@@ -15,7 +16,7 @@ import { storedCopies } from '../../domain/executions/protection/copies.ts';
 import { describeLossFully, lossOf } from '../../domain/executions/protection/loss.ts';
 import { specRejections } from '../../domain/executions/protection/validate-spec.ts';
 import { unswitchedHostNotes } from '../../domain/graph/dns/unswitched-hosts.ts';
-import { AGENT_SECRET } from '../../domain/objects/own-names.ts';
+import { AGENT_SECRET, MOVER_NAMESPACE, regionalCopyPrefix } from '../../domain/objects/own-names.ts';
 import { bucketOf } from '../../domain/objects/point-format/store-url.ts';
 import { replicatorsOf } from '../../domain/records/scenario/replicator-subjects.ts';
 import { oriented, reversedSpec } from '../../domain/records/scenario/reverse-replication.ts';
@@ -38,7 +39,7 @@ import {
   RESTART_HINT,
   type Successor,
 } from '../emergency/journal.ts';
-import { clusterOf, pingAgent } from '../emergency/order-fence.ts';
+import { lastVerification, pingAgent } from '../emergency/order-fence.ts';
 import type { EmergencyDeps } from '../emergency/run-execution.ts';
 import { openStoredPoint, storedPoints } from '../emergency/stored-points.ts';
 import { loadScenarioFile } from '../input/scenario-file.ts';
@@ -55,8 +56,7 @@ export interface RecoverOptions extends ScenarioOptions, CommonOptions, YesOptio
   readonly acceptEmpty?: string[];
 }
 
-export interface Recovery
-  extends Pick<EmergencyDeps, 'target' | 'source' | 'point' | 'store' | 'place' | 'secrets' | 'agentPings'> {
+export interface Recovery extends Omit<EmergencyDeps, 'objective' | 'outside' | 'clock' | 'random' | 'log'> {
   readonly scenario: ScenarioIdentity;
   readonly isRehearsal: boolean;
   /** The kubeconfig context of the target. */
@@ -97,7 +97,7 @@ export async function prepareRecovery(
   const { signal } = cli;
   const { store, secrets, agentPings } = opened;
   const isRehearsal = options.rehearsal === true;
-  if (isRehearsal && textAt(await cluster.get(SECRETS, AGENT_SECRET, signal), 'data', 'config') !== undefined)
+  if (isRehearsal && (await isRegion(cluster, scenario, signal)))
     return `nothing was changed: context ${cluster.name} is a region of an installation. Rehearse in a spare cluster, or run kubectl dr test`;
   const journal = await openJournal(cluster, options.journalNamespace, scenario, signal);
   const fence = await readFence({ cluster, scenario }, signal);
@@ -139,7 +139,8 @@ export async function prepareRecovery(
   const owner = await readOwnerRecord(store, scenario, signal);
   const { confirmedAt } = await withConfirmation({ name, digest: point.digest }, store, signal);
   const leavesSource = isRehearsal || last?.status.phase === 'Succeeded';
-  const sourceCluster = isRehearsal ? undefined : await clusterOf(point.manifest, points, store, signal);
+  const verified = isRehearsal ? undefined : await lastVerification(point.manifest, points, store, signal);
+  const { sourceCluster, sourceRules } = verified ?? {};
   const [found, pinged] = await Promise.all([
     leavesSource ? undefined : findSource(point, options, cli),
     !leavesSource && sourceCluster !== undefined && pingAgent(opened, sourceCluster, cli),
@@ -155,6 +156,7 @@ export async function prepareRecovery(
   return {
     isRehearsal,
     sourceCluster,
+    sourceRules,
     source: typeof found === 'string' ? undefined : found,
     scenario: point.manifest.scenario,
     context: cluster.name,
@@ -189,6 +191,14 @@ export async function prepareRecovery(
       ...(found === undefined ? [] : [typeof found === 'string' ? unreached(found) : reached(found)]),
     ],
   };
+}
+
+/** A spare cluster has the chart too, and not every region has a connected fence agent. @throws KubeError */
+async function isRegion(cluster: Cluster, scenario: ScenarioName, signal: AbortSignal): Promise<boolean> {
+  if (textAt(await cluster.get(SECRETS, AGENT_SECRET, signal), 'data', 'config') !== undefined) return true;
+  const labelSelector = `${SCENARIO_LABEL}=${scenarioLabel(scenario)}`;
+  const { items } = await cluster.list(SECRETS, { namespace: MOVER_NAMESPACE, labelSelector }, signal);
+  return items.some(({ metadata }) => metadata.name.startsWith(regionalCopyPrefix(scenario.namespace)));
 }
 
 const SIGNED = 'its signing key is in the objective cluster. Promote its system manually before you continue';

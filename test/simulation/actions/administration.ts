@@ -6,7 +6,8 @@ import { watchLiveRecovery } from '../invariants/live-source.ts';
 import { openRegion } from '../invariants/on-call.ts';
 import { announceReturn, readPreview } from '../invariants/one-region.ts';
 import type { ModelCluster } from '../kubernetes/cluster.ts';
-import { TEAMS } from '../world/applications.ts';
+import type { Application } from '../sequence.ts';
+import { TEAM_OF, TEAMS } from '../world/applications.ts';
 import { dr } from '../world/cli.ts';
 import { accessRules, STORE_URL } from '../world/installation.ts';
 import type { Scenario } from '../world/resources.ts';
@@ -59,6 +60,23 @@ async function recoverFromLiveSource(world: World, scenario: Scenario): Promise<
   check(isOk);
   world.isRecovering = false;
   if (wasUp) world.faults.endAfter(`outage ${world.objective.name}`, world.dice.between(1, 40));
+  return isOk;
+}
+
+/** The scenario's team has named another team's ConfigMap as a dependency, which the access rules deny. */
+async function recoverTrespasser(world: World, scenario: Scenario, victim: Application): Promise<boolean> {
+  const needs = { object: `'ConfigMap/${victim}/settings'` };
+  const rules = [{ name: 'trespass', match: "object.kind == 'ConfigMap'", needs }];
+  world.objective.api.patch(scenario, { spec: { dependencies: { rules } } });
+  await world.wait(world.rpoSeconds);
+  const target = world.otherRegion(world.cluster(scenario.status?.activeRegion ?? 'west'));
+  const isRestored = (): boolean => target.api.get('ConfigMap', victim, 'settings') !== undefined;
+  const wasThere = isRestored();
+  const isOk = await recoverFromLiveSource(world, scenario);
+  world.judge(
+    'other-team-changed',
+    !wasThere && isRestored() && `recover restored a ConfigMap of ${victim} for ${keyOf(scenario)}`,
+  );
   return isOk;
 }
 
@@ -137,6 +155,21 @@ export const ADMINISTRATION_ACTIONS: Actions = {
         announceReturn(world, scenario);
         return recoverFromLiveSource(world, scenario);
       }),
+    ),
+  },
+  'recover-trespasser': {
+    command: 'recover',
+    weight: 0,
+    choices: forEachScenario((world, scenario) =>
+      world
+        .applications()
+        .filter((victim) => TEAM_OF[victim] !== scenario.metadata.namespace)
+        .flatMap((victim) =>
+          choice(victim, () => {
+            announceReturn(world, scenario);
+            return recoverTrespasser(world, scenario, victim);
+          }),
+        ),
     ),
   },
   'recover-region': {

@@ -15,6 +15,7 @@ import { captureObstacle, UnsettledRestoreError } from '../../../recovery/pvc-re
 import type { CaptureResult, PublishedPoint } from '../../../replication/engine.ts';
 import { NewestKeyMissingError, summaryOf } from '../../../replication/points/list.ts';
 import { readClusterUid } from '../../../system/kube/cluster-uid.ts';
+import { grantOf } from '../../../system/kube/confined-cluster.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
 import { unlessForbidden } from '../../../system/kube/requests.ts';
 import { ScenarioTooLargeError } from '../../../system/memory/size-limits.ts';
@@ -134,12 +135,11 @@ async function captureAndVerify(
   };
   const vanished = await holdOnMassDeletion(point.manifest, { ...comparison, ...elsewhere }, signal);
   // An objective cluster that has lost its status would not know that this point lacks the deleted objects.
-  if (lossesIn(vanished).length === 0)
-    await points.recordVerification(
-      point.manifest.name,
-      { at: toRfc3339(verifiedAt), digest: point.digest, sourceCluster },
-      signal,
-    );
+  if (lossesIn(vanished).length === 0) {
+    const sourceRules = grantOf(access.cluster)?.rules;
+    const verified = { at: toRfc3339(verifiedAt), digest: point.digest, sourceCluster, sourceRules };
+    await points.recordVerification(point.manifest.name, verified, signal);
+  }
   const stored = await prune(point, vanished);
   const copiedBefore = inputs.parsed.status.recoveryPoint?.claimsWithData ?? 0;
   const isInitialCopy = (summaryOf(point).claimsWithData ?? 0) > copiedBefore;
