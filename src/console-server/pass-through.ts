@@ -7,13 +7,11 @@ import { once } from 'node:events';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { pipeline } from 'node:stream/promises';
 import { definedFields, parseJson } from '../api/fields.ts';
-import type { Clock } from '../domain/base/time.ts';
-import { inspection, readInspection } from '../replication/inspect/client.ts';
+import { type Client, inspection, readInspection } from '../replication/inspect/client.ts';
 import { InspectError } from '../replication/inspect/error.ts';
 import type { ApiRequest } from '../system/kube/client/api-request.ts';
 import type { Transport } from '../system/kube/client/transport.ts';
 import { KubeError } from '../system/kube/errors.ts';
-import type { GetLocal } from '../system/probes/network.ts';
 import { orError } from '../system/runtime/deadline.ts';
 import { deferred } from '../system/runtime/disposal.ts';
 import type { KubeRoute } from './kube-routes.ts';
@@ -76,11 +74,7 @@ async function relay(
 /** Serves a diff, listing or file from a recovery point, which it requests with the user's credentials. */
 export async function sendInspection(
   request: IncomingMessage,
-  client: {
-    readonly transport: Pick<Transport, 'relay'>;
-    readonly clock: Clock;
-    readonly getLocal: GetLocal;
-  },
+  client: Omit<Client, 'signal'>,
   response: ServerResponse,
 ): Promise<void> {
   const { data } = inspection.safeParse(parseJson((await readBody(request)) ?? ''));

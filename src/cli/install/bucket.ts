@@ -4,7 +4,12 @@ import { isDeepStrictEqual } from 'node:util';
 import { at, type Fields, fieldsAt, pick } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { type StoreSpec, store as storeSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
-import { bucketOf, bucketUrl, isBucket } from '../../domain/objects/point-format/store-url.ts';
+import {
+  bucketOf,
+  bucketUrl,
+  isBucket,
+  withBucketFields,
+} from '../../domain/objects/point-format/store-url.ts';
 import { nameOfKey, stampIn } from '../../replication/points/layout.ts';
 import { RECORDS } from '../../replication/points/records.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
@@ -37,10 +42,7 @@ export interface Bucket {
 
 /** Changes fields that all kinds of bucket have. @throws InstallError */
 export function changeBucket(spec: StoreSpec, fields: object): StoreSpec {
-  const kinds = Object.keys(pick(spec, ['s3', 'azure', 'gcs']));
-  const parsed = storeSpec.safeParse(
-    Object.fromEntries(kinds.map((kind) => [kind, { ...fieldsAt(spec, kind), ...fields }])),
-  );
+  const parsed = storeSpec.safeParse(withBucketFields(spec, fields));
   if (parsed.success) return parsed.data;
   throw new InstallError(`--store: ${parsed.error.issues.map(({ message }) => message).join('; ')}`);
 }
@@ -219,16 +221,11 @@ function keepingSettings(
   { region, caFile, workloadIdentity }: StoreSources['options'],
 ): Fields {
   if (installed === undefined || bucketUrl(installed) !== bucketUrl(given)) return given;
-  const changed = Object.keys(pick(given, KINDS)).map((kind) => [
-    kind,
-    {
-      ...fieldsAt(installed, kind),
-      ...(kind === 's3' && region !== undefined && { region }),
-      ...(kind === 's3' && caFile !== undefined && { caSecret: given.s3?.caSecret }),
-      ...(workloadIdentity && { credentialsSecret: undefined }),
-    },
-  ]);
-  return Object.fromEntries(changed);
+  return withBucketFields(installed, {
+    ...(given.s3 && region !== undefined && { region }),
+    ...(given.s3 && caFile !== undefined && { caSecret: given.s3.caSecret }),
+    ...(workloadIdentity && { credentialsSecret: undefined }),
+  });
 }
 
 function agreedBucket(users: readonly KubeObject[]): StoreSpec {

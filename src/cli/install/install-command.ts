@@ -127,10 +127,7 @@ async function installActions(plan: Plan, options: InstallOptions, run: Run): Pr
   return { actions, warnings, outcome };
 }
 
-/**
- * Makes a new cluster ready for `antipode recover --image`.
- * Installs a region's release for `antipode recover`, unless the cluster has one.
- */
+/** Installs a region's release for `antipode recover --image`, unless the cluster has one. */
 export async function prepareCluster(
   given: Omit<ReleaseOptions, 'timeout' | 'operatorNamespace'>,
   cli: CliContext,

@@ -17,7 +17,7 @@ import { describeLossFully, lossOf } from '../../domain/executions/protection/lo
 import { specRejections } from '../../domain/executions/protection/validate-spec.ts';
 import { unswitchedHostNotes } from '../../domain/graph/dns/unswitched-hosts.ts';
 import { AGENT_SECRET, MOVER_NAMESPACE, regionalCopyPrefix } from '../../domain/objects/own-names.ts';
-import { bucketOf } from '../../domain/objects/point-format/store-url.ts';
+import { bucketOf, withBucketFields } from '../../domain/objects/point-format/store-url.ts';
 import { replicatorsOf } from '../../domain/records/scenario/replicator-subjects.ts';
 import { oriented, reversedSpec } from '../../domain/records/scenario/reverse-replication.ts';
 import { readFence } from '../../recovery/fencing/fence.ts';
@@ -229,16 +229,8 @@ async function specOf(
 /** Mover Pods get the user's credentials only if they have no identity of their own. */
 function placeForPods(place: StoreSpec, { replication: { store, volumes } }: DRScenarioSpec): StoreSpec {
   const bucket = bucketOf(store);
-  if (bucket === undefined || (bucket.credentialsSecret ?? volumes.mover?.credentialsSecret) !== undefined)
-    return place;
-  const { s3, azure, gcs } = place;
-  const own = { credentialsSecret: undefined };
-  return {
-    ...place,
-    s3: s3 && { ...s3, ...own },
-    azure: azure && { ...azure, ...own },
-    gcs: gcs && { ...gcs, ...own },
-  };
+  const hasIdentity = bucket && (bucket.credentialsSecret ?? volumes.mover?.credentialsSecret) === undefined;
+  return hasIdentity ? withBucketFields(place, { credentialsSecret: undefined }) : place;
 }
 
 /** That Secret was in the objective cluster. */

@@ -15,6 +15,7 @@ import { findCondition } from '../../domain/base/conditions.ts';
 import { between, minutes, seconds, type Tick } from '../../domain/base/time.ts';
 import { MAX_AGENT_SILENCE } from '../../domain/executions/fencing/orders.ts';
 import { AGENT_SECRET } from '../../domain/objects/own-names.ts';
+import { withBucketFields } from '../../domain/objects/point-format/store-url.ts';
 import {
   agentKey,
   agentScope,
@@ -207,15 +208,13 @@ async function configFor(
   const credentials = s3
     ? issued && asSecretData(issued)
     : await read(secondKey ?? credentialsSecret, 'accountKey', 'accessToken', 'serviceAccountKey');
-  const named = { credentialsSecret: credentials && 'agent' };
+  const named = { credentialsSecret: credentials && 'agent', ...(s3?.caSecret && { caSecret: 'agent' }) };
   const config = {
     region,
     cluster,
     term: newToken(deps.random),
     key: agentKey(await requiredKey(store, signal), cluster),
-    store: s3
-      ? { s3: { ...s3, ...named, caSecret: s3.caSecret && 'agent' } }
-      : { azure: place.azure && { ...place.azure, ...named }, gcs: place.gcs && { ...place.gcs, ...named } },
+    store: withBucketFields(place, named),
     secrets: { agent: { ...credentials, ...(await read(s3?.caSecret, 'ca.crt')) } },
   };
   return { config, hasBucketKey };

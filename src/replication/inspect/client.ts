@@ -22,7 +22,7 @@ export const inspection = z.object({
   inspect: inspect.omit({ recipient: true }),
 });
 
-interface Client {
+export interface Client {
   readonly getLocal: GetLocal;
   readonly transport: Pick<Transport, 'relay'>;
   readonly clock: Clock;

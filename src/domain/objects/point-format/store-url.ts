@@ -1,4 +1,5 @@
 /** Names the location of a store as a URL. Pure. */
+import { isFields, mapFields } from '../../../api/fields.ts';
 import type { AzureStoreSpec, GcsStoreSpec, StoreSpec } from '../../../api/v1alpha1/dr-scenario-store.ts';
 
 const joined = (...parts: readonly (string | undefined)[]): string =>
@@ -20,6 +21,10 @@ export const bucketOf = (store: StoreSpec): Omit<GcsStoreSpec, 'bucket'> | undef
   store.s3 ?? store.azure ?? store.gcs;
 
 export const isBucket = (store: StoreSpec): boolean => bucketOf(store) !== undefined;
+
+/** Sets fields of whichever storage service the store uses. A directory stays as it is. */
+export const withBucketFields = (store: StoreSpec, fields: object): StoreSpec =>
+  mapFields(store, (own, kind) => (isFields(own) && kind !== 'filesystem' ? { ...own, ...fields } : own));
 
 export const blobEndpoint = ({ account, endpoint }: AzureStoreSpec): string =>
   endpoint ?? `https://${account}.blob.core.windows.net`;

@@ -9,7 +9,7 @@ import type { ScopedStore, StoreEntry } from '../../../api/allowlists.ts';
 import type { ReplicatorSpec } from '../../../api/v1alpha1/dr-scenario-replicators.ts';
 import type { StoreSpec } from '../../../api/v1alpha1/dr-scenario-store.ts';
 import { parseDuration } from '../../base/time.ts';
-import { bucketOf, bucketUrl } from '../../objects/point-format/store-url.ts';
+import { bucketOf, bucketUrl, withBucketFields } from '../../objects/point-format/store-url.ts';
 import { DEFAULT_LOCK_HOURS } from '../scenario/defaults.ts';
 import { covers, isAdministrator, type Requester } from './grant.ts';
 
@@ -48,11 +48,7 @@ export const storeProblem = (store: StoreSpec, user: StoreUser, moverSecret?: st
 function outerStore(store: StoreSpec, outer: StoreSpec | undefined): StoreSpec {
   const [location, prefix] = [bucketUrl(store), outer && bucketUrl(outer)];
   if (location === undefined || prefix === undefined || !isBelow(location, prefix)) return store;
-  const moved = Object.entries(store).map(([kind, fields]) => [
-    kind,
-    fields && { ...fields, prefix: outer && bucketOf(outer)?.prefix },
-  ]);
-  return Object.fromEntries(moved);
+  return withBucketFields(store, { prefix: outer && bucketOf(outer)?.prefix });
 }
 
 export function isInstallationStore(
