@@ -4,16 +4,11 @@ import { z } from 'zod';
 import { textAt } from '../../src/api/fields.ts';
 import { GRAPH_KEY, graphConfigMapName } from '../../src/api/v1alpha1/graph-config-map.ts';
 import type { ReportFormat } from '../../src/api/v1alpha1/report-config-map.ts';
-import { type GraphRecord, unpack } from '../../src/domain/graph/render/record.ts';
+import { type PublishedGraph, unpack } from '../../src/domain/graph/render/record.ts';
 import type { NamespacedName } from '../../src/domain/records/scenario/replicator-subjects.ts';
 import { type Fetch, messageOf, RefusedError, read } from './requests.ts';
 
-export type GraphAnswer =
-  | { readonly kind: 'graph'; readonly record: GraphRecord }
-  /** `message` is a sentence to show to the user. */
-  | { readonly kind: 'none'; readonly message: string };
-
-export async function graphOf(fetch: Fetch, { namespace, name }: NamespacedName): Promise<GraphAnswer> {
+export async function graphOf(fetch: Fetch, { namespace, name }: NamespacedName): Promise<PublishedGraph> {
   const path = `/api/kube/api/v1/namespaces/${namespace}/configmaps/${graphConfigMapName(name)}`;
   try {
     const object = await read(fetch, path);
@@ -28,7 +23,7 @@ export async function graphOf(fetch: Fetch, { namespace, name }: NamespacedName)
   }
 }
 
-const none = (message: string): GraphAnswer => ({ kind: 'none', message });
+const none = (message: string): PublishedGraph => ({ kind: 'none', message });
 
 function describeFailure(error: unknown, namespace: string): string {
   const status = error instanceof RefusedError ? error.status : undefined;

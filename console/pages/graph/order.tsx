@@ -1,10 +1,10 @@
 /** The section with a scenario's units and their recovery order, as of the latest recovery point. */
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { newestFirst } from '../../../src/domain/data/points/point-order.ts';
-import { omissionText } from '../../../src/domain/graph/render/record.ts';
+import { omissionText, type PublishedGraph } from '../../../src/domain/graph/render/record.ts';
 import { directionOf, type ScenarioObject } from '../../../src/domain/records/scenario/facts.ts';
 import { executionsOf } from '../../live/executions.ts';
-import { type GraphAnswer, graphOf } from '../../live/published.ts';
+import { graphOf } from '../../live/published.ts';
 import { useLive, useWorld } from '../../live/use-live.ts';
 import { count } from '../../parts/names.ts';
 import { Notice, Paragraphs } from '../../parts/notice.tsx';
@@ -77,9 +77,9 @@ export function useGraph({
   namespace,
   name,
   status,
-}: Pick<ScenarioObject, 'namespace' | 'name' | 'status'>): GraphAnswer | undefined {
+}: Pick<ScenarioObject, 'namespace' | 'name' | 'status'>): PublishedGraph | undefined {
   const live = useLive();
-  const [answer, setAnswer] = useState<GraphAnswer>();
+  const [answer, setAnswer] = useState<PublishedGraph>();
   const isFirst = useRef(true);
   const { graph, recoveryPoints = [] } = status;
   const version = graph && JSON.stringify([graph, newestFirst(recoveryPoints)[0]?.name]);
@@ -104,5 +104,5 @@ export function useGraph({
 }
 
 /** Keeps the current graph unless a newer one has arrived, because the user may be reading it. */
-const shouldReplace = (latest: GraphAnswer, last: GraphAnswer | undefined): boolean =>
+const shouldReplace = (latest: PublishedGraph, last: PublishedGraph | undefined): boolean =>
   last?.kind !== 'graph' || (latest.kind === 'graph' && latest.record.point !== last.record.point);

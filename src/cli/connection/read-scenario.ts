@@ -8,7 +8,7 @@ import {
 import { GRAPH_KEY, graphConfigMapName } from '../../api/v1alpha1/graph-config-map.ts';
 import { type Parsed, parseResource } from '../../api/v1alpha1/parse.ts';
 import { findCondition } from '../../domain/base/conditions.ts';
-import { type GraphRecord, unpack } from '../../domain/graph/render/record.ts';
+import { type PublishedGraph, unpack } from '../../domain/graph/render/record.ts';
 import type { NamespacedName } from '../../domain/records/scenario/replicator-subjects.ts';
 import { reversalOf } from '../../domain/records/scenario/reverse-replication.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
@@ -35,11 +35,6 @@ export function directionNotes(
   const reversal = spec && reversalOf(spec, status?.placement);
   return reversal === undefined ? [] : [`replication is reversed: from ${reversal.away} to ${reversal.home}`];
 }
-
-export type PublishedGraph =
-  | { readonly kind: 'graph'; readonly record: GraphRecord }
-  /** `message` gives the cause and the fix. */
-  | { readonly kind: 'none'; readonly message: string };
 
 /** @throws KubeError */
 export async function readPublishedGraph(

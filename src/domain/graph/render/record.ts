@@ -39,6 +39,11 @@ export const graphRecord = z.object({
 });
 export type GraphRecord = z.infer<typeof graphRecord>;
 
+export type PublishedGraph =
+  | { readonly kind: 'graph'; readonly record: GraphRecord }
+  /** `message` gives the cause and the fix. */
+  | { readonly kind: 'none'; readonly message: string };
+
 /** Returns the complete graph record of a recovery point. */
 export function recordOf(manifest: Omit<PointManifest, 'archive'>): GraphRecord {
   const { name, sequence, scenario, sourceRegion, capturedAt } = manifest;
