@@ -19,3 +19,15 @@ test.each([
 
   expect(discardedData({ point }).map(({ reason }) => reason)).toEqual(reasons);
 });
+
+test.each([
+  [{ bootstrapFrom: { backupRef: { name: 'migration' } } }, ['DiscardsRestoredData']],
+  [{ replication: { replica: { bootstrapFrom: { physicalBackupTemplateRef: { name: 'new' } } } } }, []],
+  [{}, []],
+])('a MariaDB with the spec %j has the findings %j', (spec, reasons) => {
+  const metadata = { namespace: 'shop', name: 'db' };
+  const database = { apiVersion: 'k8s.mariadb.com/v1alpha1', kind: 'MariaDB', metadata, spec };
+  const point = { manifest: { objects: [{ key: objectKey(database) }] }, object: () => database };
+
+  expect(discardedData({ point }).map(({ reason }) => reason)).toEqual(reasons);
+});

@@ -3,11 +3,10 @@
  * each occasion, and from their settings.
  */
 
-import { arrayAt, numberAt, textAt } from '../../../api/fields.ts';
 import { objectKey } from '../../../api/object.ts';
 import { objectsIn, type Point } from '../../../domain/data/platform/needs.ts';
 import { withUnits } from '../../../domain/executions/feasibility/feasibility-units.ts';
-import { containersOf, podTemplatesOf } from '../../../domain/objects/pod-template.ts';
+import { whyDiscardsData } from '../../../domain/graph/operators/run-once.ts';
 import type { Finding } from '../../../domain/records/scenario/feasibility-finding.ts';
 import { clearingFor } from '../../../recovery/fencing/divergence/clear-leftovers.ts';
 import type { Inputs } from '../inputs.ts';
@@ -47,24 +46,9 @@ export function refusedInMove({ dryRun, context }: Inputs['move']): readonly Fin
   );
 }
 
-/** Bitnami's etcd does so in a member that finds no majority, which is how every restored cluster starts. */
-const loadsSnapshot = (variable: unknown): boolean =>
-  textAt(variable, 'name') === 'ETCD_DISASTER_RECOVERY' &&
-  /^(yes|true|1)$/i.test(textAt(variable, 'value') ?? '');
-
 /** Finds workloads that are configured to replace their restored data when they start. */
 export const discardedData = ({ point }: { readonly point: Point }): readonly Finding[] =>
-  objectsIn(point)
-    .filter((object) => (numberAt(object, 'spec', 'replicas') ?? 1) > 1)
-    .filter((object) =>
-      podTemplatesOf(object)
-        .flatMap((template) => containersOf(template))
-        .some(({ container }) => arrayAt(container, 'env').some(loadsSnapshot)),
-    )
-    .map((object) => ({
-      object: objectKey(object),
-      reason: 'DiscardsRestoredData',
-      message:
-        'with ETCD_DISASTER_RECOVERY, its members replace their data with their last scheduled snapshot when they all restart. Every move and rollback would lose the later writes',
-      remedy: 'set disasterRecovery.enabled=false in its chart, and run kubectl dr capture',
-    }));
+  objectsIn(point).flatMap((object): Finding | [] => {
+    const cause = whyDiscardsData(object);
+    return cause === undefined ? [] : { object: objectKey(object), reason: 'DiscardsRestoredData', ...cause };
+  });

@@ -2,8 +2,12 @@
  * Lists the kinds that run once, and the status fields that show that a run has finished. A copy has no status, so
  * its operator would run it again: a migration, a training job, a database restore from an old backup. States that
  * an operator clears when it retries do not count as finished. Backup objects are copied if they are only
- * records of data stored elsewhere.
+ * records of data stored elsewhere. It also finds the settings that make a copy load an old backup. Pure.
  */
+import { arrayAt, at, numberAt, textAt } from '../../../api/fields.ts';
+import type { KubeObject } from '../../../api/object.ts';
+import { kindOf } from '../../objects/kinds.ts';
+import { containersOf, podTemplatesOf } from '../../objects/pod-template.ts';
 
 /** A status value that shows that a run has finished. Any one of them is sufficient. */
 export type FinishSignal =
@@ -65,17 +69,10 @@ export const runOnceKinds: readonly RunOnce[] = [
     kinds: ['PerconaXtraDBClusterRestore.pxc.percona.com', 'PerconaPGRestore.pgv2.percona.com'],
     ends: [{ path: ['state'], is: ['Succeeded', 'Failed'] }],
   },
-  {
-    kinds: ['PerconaServerMySQLRestore.ps.percona.com'],
-    ends: [{ path: ['state'], is: ['Succeeded', 'Failed', 'Error'] }],
-  },
-  {
-    kinds: ['PerconaServerMongoDBRestore.psmdb.percona.com'],
-    ends: [{ path: ['state'], is: ['ready', 'error', 'rejected'] }],
-  },
-  // Without their status, these are requests for a new backup.
+  // Without its status, a backup is a request for a new one, which may also delete older backups.
   {
     kinds: [
+      'PerconaServerMySQLRestore.ps.percona.com',
       'PerconaXtraDBClusterBackup.pxc.percona.com',
       'PerconaServerMySQLBackup.ps.percona.com',
       'PerconaPGBackup.pgv2.percona.com',
@@ -83,13 +80,36 @@ export const runOnceKinds: readonly RunOnce[] = [
     ends: [{ path: ['state'], is: ['Succeeded', 'Failed', 'Error'] }],
   },
   {
-    kinds: ['PerconaServerMongoDBBackup.psmdb.percona.com'],
+    kinds: ['PerconaServerMongoDBBackup.psmdb.percona.com', 'PerconaServerMongoDBRestore.psmdb.percona.com'],
     ends: [{ path: ['state'], is: ['ready', 'error', 'rejected'] }],
   },
   { kinds: ['Backup.postgresql.cnpg.io'], ends: [{ path: ['phase'], is: ['completed', 'failed'] }] },
+  { kinds: ['Backup.k8s.mariadb.com'], ends: trueConditions('Complete') },
   { kinds: ['Restore.k8s.mariadb.com', 'SqlJob.k8s.mariadb.com'], ends: trueConditions('Complete') },
   {
     kinds: ['Restore.velero.io'],
     ends: [{ path: ['phase'], is: ['Completed', 'PartiallyFailed', 'Failed', 'FailedValidation'] }],
   },
 ];
+
+/** Bitnami's etcd does so in a member that finds no majority, which is how every restored cluster starts. */
+const loadsSnapshot = (variable: unknown): boolean =>
+  textAt(variable, 'name') === 'ETCD_DISASTER_RECOVERY' &&
+  /^(yes|true|1)$/i.test(textAt(variable, 'value') ?? '');
+
+/** Explains why a copy of the object would load an older backup over its restored data. */
+export function whyDiscardsData(object: KubeObject): { message: string; remedy: string } | undefined {
+  if (kindOf(object) === 'MariaDB.k8s.mariadb.com' && at(object, 'spec', 'bootstrapFrom') !== undefined)
+    return {
+      message: 'its operator would load the backup in spec.bootstrapFrom again, over the restored data',
+      remedy: 'remove that field once the database is ready, also from Git, and run kubectl dr capture',
+    };
+  if ((numberAt(object, 'spec', 'replicas') ?? 1) <= 1) return undefined;
+  const containers = podTemplatesOf(object).flatMap((template) => containersOf(template));
+  if (!containers.some(({ container }) => arrayAt(container, 'env').some(loadsSnapshot))) return undefined;
+  return {
+    message:
+      'with ETCD_DISASTER_RECOVERY, its members replace their data with their last scheduled snapshot when they all restart. Every move and rollback would lose the later writes',
+    remedy: 'set disasterRecovery.enabled=false in its chart, and run kubectl dr capture',
+  };
+}

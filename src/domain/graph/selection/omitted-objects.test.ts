@@ -34,6 +34,7 @@ describe('a finished run-once object is not copied', () => {
     ['psmdb.percona.com/v1', 'PerconaServerMongoDBBackup', { state: 'ready' }],
     ['velero.io/v1', 'Restore', { phase: 'PartiallyFailed' }],
     ['k8s.mariadb.com/v1alpha1', 'SqlJob', condition('Complete', 'True')],
+    ['k8s.mariadb.com/v1alpha1', 'Backup', condition('Complete', 'True')],
   ])('%s %s with %j', (apiVersion, kind, status) => {
     expect(outcomeOf(apiVersion, kind, status)).toBe('Completed');
   });
