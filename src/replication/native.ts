@@ -107,9 +107,9 @@ export function nativeServices(given: NativeEngineDeps): Services {
         return { kind: 'incomplete', messages: [error.message] };
       }
     },
-    urgentChange: (scenario, { resources }, source) => {
+    urgentChange: (scenario, spec, source) => {
       const last = cache.get(scenarioKey(scenario));
-      return last && mirrors && urgentChangeSince(last, mirrors.of(source), resources);
+      return last && mirrors && urgentChangeSince(last, mirrors.of(source), spec);
     },
     prune: async (scenario, request, signal) => {
       const owner = { ...scenario, objective };

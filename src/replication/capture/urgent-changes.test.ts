@@ -5,8 +5,9 @@ import { anObject } from '../../../test/support/objects.ts';
 import { aScenario } from '../../../test/support/overview/fixtures.ts';
 import { partialCluster } from '../../../test/support/region.ts';
 import type { KubeObject } from '../../api/object.ts';
+import { drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { millis } from '../../domain/base/time.ts';
-import { DEPLOYMENTS, PVCS } from '../../system/kube/resource-types.ts';
+import { DEPLOYMENTS, PVCS, SERVICES } from '../../system/kube/resource-types.ts';
 import { unlimitedMemory } from '../../system/memory/size-limits.ts';
 import { startKind } from '../source/mirror-kind.ts';
 import { pvcsBoundSince, urgentChangeSince } from './urgent-changes.ts';
@@ -89,8 +90,29 @@ test.for([
   const mirror = { kind: () => watching([web, older(now)]) };
 
   expect(
-    urgentChangeSince({ reads, point: { manifest, digest: '' } }, mirror, aScenario().spec.resources)?.split(
-      ' ',
-    )[0],
+    urgentChangeSince({ reads, point: { manifest, digest: '' } }, mirror, aScenario().spec)?.split(' ')[0],
   ).toEqual(isUrgent ? entry.key : undefined);
+});
+
+test.for([
+  ['has another address', 'web', ['192.0.2.1'], ['192.0.2.2'], true],
+  ['has got its first address', 'web', [], ['192.0.2.1'], true],
+  ['has the same address', 'web', ['192.0.2.1'], ['192.0.2.1'], false],
+  ['has no address to publish', 'web', ['192.0.2.1'], [], false],
+  ['has another address and no DNS record', 'admin', ['192.0.2.1'], ['192.0.2.2'], false],
+] as const)('a load balancer that %s', ([, name, before, now, isUrgent]) => {
+  const at = (ips: readonly string[]) =>
+    anObject('Service', `shop/${name}`, { status: { loadBalancer: { ingress: ips.map((ip) => ({ ip })) } } });
+  const target = { service: { namespace: 'shop', name: 'web' } };
+  const records = [{ hostname: 'shop.example.com', source: target, recovery: target }];
+  const spec = drScenarioSpec.parse({ ...aScenario().spec, dns: { records } });
+  const reads = [{ type: SERVICES, namespace: 'shop', name: undefined, found: [at(before)] }];
+  const last = { reads, point: { manifest: manifestOf(), digest: '' } };
+
+  const change = urgentChangeSince(last, { kind: () => watching([at(now)]) }, spec);
+
+  expect(change !== undefined).toBe(isUrgent);
+  // A read of another Service by its name has never had this one.
+  const other = { ...last, reads: [{ type: SERVICES, namespace: 'shop', name: 'other', found: [] }] };
+  expect(urgentChangeSince(other, { kind: () => watching([at(now)]) }, spec)).toBeUndefined();
 });

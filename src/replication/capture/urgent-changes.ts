@@ -1,6 +1,8 @@
 /** Finds changes that cannot wait for the next scheduled capture. It uses only the mirror's cache, so it sends no request. */
 import { type KubeObject, objectKey } from '../../api/object.ts';
+import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { isRetired, revisionsByOwner } from '../../domain/data/readiness-baseline/running-template.ts';
+import { frontendAddresses, frontendKey, frontendOf } from '../../domain/graph/dns/desired.ts';
 import { type Resources, select } from '../../domain/graph/selection/select.ts';
 import { PVCS } from '../../system/kube/resource-types.ts';
 import type { Mirror } from '../source/mirror.ts';
@@ -13,10 +15,20 @@ import type { CachedCapture } from './capture-cache.ts';
 export function urgentChangeSince(
   { reads, point }: Pick<CachedCapture, 'reads' | 'point'>,
   mirror: Pick<Mirror, 'kind'>,
-  resources: Resources,
+  { resources, dns }: Pick<DRScenarioSpec, 'resources' | 'dns'>,
 ): string | undefined {
   const [pvc] = pvcsBoundSince(reads, mirror, resources);
   if (pvc !== undefined) return `${pvc} was bound after the last capture`;
+  // Captures publish the DNS records, which lead to a load balancer's old address until then.
+  for (const frontend of dns.records.flatMap(({ source }) => frontendOf(source) ?? [])) {
+    const key = frontendKey(frontend);
+    const addressesIn = (objects: readonly KubeObject[] = []): string =>
+      objects.flatMap((one) => (objectKey(one) === key ? frontendAddresses(one) : [])).join();
+    for (const read of reads.filter(({ type, name }) => type.kind === frontend.kind && name === undefined)) {
+      const now = addressesIn(currentOf(read, mirror));
+      if (now !== '' && now !== addressesIn(read.found)) return `${key} has a new address`;
+    }
+  }
   const recorded = new Map(point.manifest.objects.flatMap(({ key, ran }) => (ran ? [[key, ran]] : [])));
   if (recorded.size === 0) return undefined;
   const retiredIn = (objectsOf: (read: Read) => readonly KubeObject[]): readonly string[] => {
