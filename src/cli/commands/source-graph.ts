@@ -134,7 +134,7 @@ function graphOf(spec: DRScenarioSpec, collection: Collection): SourceGraph {
   return {
     kind: 'graph',
     missingNamespaces,
-    warnings: [...collection.unknownNameWarnings, ...result.warnings],
+    warnings: [...collection.selectionWarnings, ...result.warnings],
     transforms: transformReport(objects, spec),
     graph: {
       objects: [...included].map(([key, { object }]) => ({

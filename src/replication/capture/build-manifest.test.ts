@@ -30,7 +30,7 @@ test('a point records readiness signals for custom resources only', () => {
     forbidden: [],
     denied: [],
     grant: undefined,
-    unknownNameWarnings: [],
+    selectionWarnings: [],
     injectors: [],
     notChosen: [],
     resourceVersions: {},

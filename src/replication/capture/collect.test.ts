@@ -221,6 +221,19 @@ describe('a collection and kube-system', () => {
     expect(leftOut).toEqual(keysOf(...COMPONENTS).map((key) => ({ key, reason: 'ClusterOwned' })));
   });
 
+  it.each([
+    [{}, 1],
+    [{ exclude: ['Deployment/kube-system/mailer'] }, 0],
+    [{ includeKinds: ['Namespace'] }, 0],
+  ])('warns if it selects a workload that only looks like a component: %j', async (resources, count) => {
+    const mailer = aWorkload('Deployment', 'kube-system/mailer', { hostNetwork: true });
+
+    const found = await collected([...cluster, mailer], { namespaces: ['kube-system'], ...resources });
+
+    expect(found.keys).not.toContain(objectKey(mailer));
+    expect(found.selectionWarnings).toEqual(Array(count).fill(expect.stringContaining(objectKey(mailer))));
+  });
+
   it('records the cluster-scoped entries that it could list, with the full names of their kinds', async () => {
     const include = ['clusterrolebindings/staff-*', 'Unserved/*', 'Secret/shop/key'];
 
@@ -239,7 +252,7 @@ describe('a collection and kube-system', () => {
     });
 
     expect(found.keys).toEqual(keysOf(system, ...SEALER));
-    expect(found.unknownNameWarnings).toEqual([expect.stringContaining('Tenant/typo')]);
+    expect(found.selectionWarnings).toEqual([expect.stringContaining('Tenant/typo')]);
   });
 });
 

@@ -23,6 +23,7 @@ import {
   type SupportOptions,
 } from '../../domain/graph/selection/supporting-objects.ts';
 import {
+  presumedComponentWarning,
   selectsNothing,
   servicesWithoutBackends,
   unknownNameWarnings,
@@ -66,8 +67,8 @@ export interface Collection extends Dependencies {
   readonly notChosen: readonly string[];
   readonly resourceVersions: Readonly<Record<string, string>>;
   readonly missingNamespaces: readonly string[];
-  /** One warning for each name in the selection that the source lacks. Empty while API discovery is failing. */
-  readonly unknownNameWarnings: readonly string[];
+  /** What the selection names and does not get. Unknown names are omitted while API discovery is failing. */
+  readonly selectionWarnings: readonly string[];
   readonly kinds: Kinds;
   readonly grant: Grant | undefined;
   /** The options used to find dependencies. They include the user's rules, which the graph also needs. */
@@ -133,6 +134,9 @@ export async function collectFrom(
   );
   const found = await addDependencies({ ...selection, chosen, listed }, source, options, signal);
   const inventory = { kinds: kinds.all, lookup: kinds.lookup, keys: listed.objects.keys(), isListed: wanted };
+  const unknown = kinds.failed.length > 0 ? [] : unknownNameWarnings(resources, inventory);
+  const ofCluster = [...components].flatMap((key) => listed.objects.get(key)?.object ?? []);
+  const presumed = select(ofCluster, resources, kinds.lookup).included.flatMap(presumedComponentWarning);
   return {
     ...found,
     chosen: new Set(chosen.keys()),
@@ -142,7 +146,7 @@ export async function collectFrom(
     notChosen: selection.notChosen.map(objectKey).filter((key) => !found.included.has(key)),
     resourceVersions: listed.resourceVersions,
     missingNamespaces: listed.missingNamespaces,
-    unknownNameWarnings: kinds.failed.length > 0 ? [] : unknownNameWarnings(resources, inventory),
+    selectionWarnings: [...unknown, ...presumed],
     kinds,
     grant,
     support: options,

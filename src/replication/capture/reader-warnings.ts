@@ -10,13 +10,13 @@ import { type ForbiddenRead, objectsOf } from './dependencies.ts';
 
 /** @param region the name of the source region */
 export function readerWarnings(
-  { kinds, unknownNameWarnings, forbidden, included }: Collection,
+  { kinds, selectionWarnings, forbidden, included }: Collection,
   { servicesWithoutBackend }: DependencyDetails,
   { unwatched }: Pick<View, 'unwatched'>,
   region: string,
 ): readonly string[] {
   return [
-    ...unknownNameWarnings,
+    ...selectionWarnings,
     ...forbiddenReadWarnings(forbidden, region),
     ...servicesWithoutBackend.map(describeServiceWithoutBackend),
     ...missingReleaseWarnings(objectsOf(included)),

@@ -8,6 +8,7 @@ import { type Kind, kindAliases, kindMatcher } from '../../objects/kind-names.ts
 import { type KindLookup, kindName, kindOf } from '../../objects/kinds.ts';
 import { isClusterSpecificKind } from '../operators/state.ts';
 import type { LeftOut } from '../types.ts';
+import { presumedComponentCause } from './cluster-components.ts';
 import { parseObjectName, patternMatcher } from './exclusion.ts';
 import { type Resources } from './select.ts';
 import { hasSelector } from './serving-objects.ts';
@@ -80,6 +81,13 @@ function unknownObjectWarning(
   const similar = refs.find((ref) => matchesKind(ref) && isSimilar(ref.name, named?.name ?? ''));
   const hint = similar === undefined ? '' : `: did you mean ${refKey(similar)}?`;
   return [`spec.resources.exclude lists ${text}, but the source cluster has no such object${hint}`];
+}
+
+/** Warns of a selected workload that counts as the cluster's own only because of a setting. */
+export function presumedComponentWarning(component: KubeObject): string | [] {
+  const cause = presumedComponentCause(component);
+  if (cause === undefined) return [];
+  return `${objectKey(component)} is neither copied nor fenced, because it uses ${cause} in a system namespace: move it to another namespace, or exclude it`;
 }
 
 /** Whether two names differ in one place only, by at most two characters. */

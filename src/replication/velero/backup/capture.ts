@@ -73,7 +73,7 @@ export async function capture(
   if (copied.kind === 'done') {
     const { value: requested } = copied;
     const withheld = forbiddenReadWarnings(live.forbidden, spec.source.region);
-    const sourceWarnings = [...live.unknownNameWarnings, ...withheld, ...failedApiWarnings(live.kinds)];
+    const sourceWarnings = [...live.selectionWarnings, ...withheld, ...failedApiWarnings(live.kinds)];
     const warnings = [...recoveryWarnings, ...sourceWarnings, ...copied.warnings];
     return await awaitAndPublish({ ...regions, requested, warnings, live, site }, signal);
   }
