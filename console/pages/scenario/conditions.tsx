@@ -3,7 +3,7 @@
 import type { Condition } from '../../../src/api/v1alpha1/common.ts';
 import { isSummaryCondition } from '../../../src/domain/records/scenario/summary-conditions.ts';
 import { needsAttention } from '../../../src/domain/views/overview/assess.ts';
-import type { Problem } from '../../../src/domain/views/overview/assessment.ts';
+import { describeReason, PLAIN_NAMES, type Problem } from '../../../src/domain/views/overview/assessment.ts';
 import { Ago } from '../../parts/figures.tsx';
 import { count } from '../../parts/names.ts';
 import { Message, Paragraphs } from '../../parts/notice.tsx';
@@ -12,8 +12,6 @@ import { type Mark, State } from '../../parts/state.tsx';
 import { CompactTable } from '../../parts/table.tsx';
 
 const ORDER: readonly Mark[] = ['warn', 'none', 'ok'];
-
-const nameOf = ({ type }: Condition): string => (type === 'Closable' ? 'Fencing permitted' : type);
 
 interface Props {
   readonly conditions: readonly Condition[];
@@ -42,8 +40,10 @@ export function Conditions({ conditions, problems }: Props) {
         rowKey={({ type }) => type}
         empty="The operator has not reconciled this scenario yet."
         columns={{
-          Condition: (one) => <State mark={markOf(one)}>{`${nameOf(one)}: ${one.status}`}</State>,
-          Reason: ({ reason }) => reason,
+          Condition: (one) => (
+            <State mark={markOf(one)}>{`${PLAIN_NAMES[one.type] ?? one.type}: ${one.status}`}</State>
+          ),
+          Reason: ({ reason }) => describeReason(reason),
           Since: ({ lastTransitionTime }) => <Ago at={lastTransitionTime} />,
           Message: ({ message }) => <Message text={message} />,
         }}

@@ -8,6 +8,7 @@ import { describeLag } from '../../domain/data/replicators/lag.ts';
 import { describeRetained } from '../../domain/executions/deletion/may-delete.ts';
 import { describeLoss } from '../../domain/executions/protection/loss.ts';
 import type { Style } from '../../domain/graph/render/text.ts';
+import { describeReason } from '../../domain/views/overview/assessment.ts';
 import { type Cause, commandOf } from '../../domain/views/overview/causes.ts';
 import type { Overview, RegionLine, ScenarioLine } from '../../domain/views/overview/overview.ts';
 import { moment } from '../../reporting/report/text.ts';
@@ -206,14 +207,6 @@ const historyLines = ({ history }: ScenarioDetail, { now }: RenderOptions): read
         `History: ${counted(history.points, 'recovery point')} over ${since(history.since, now)}, about ${formatBytes(history.bytes)} in the store when last measured`,
       ];
 
-/** Alerts and runbooks rely on these reasons, which do not use the manual's words. */
-const PLAIN: Readonly<Record<string, string>> = {
-  RegionSilent: 'the old region is unreachable (RegionSilent)',
-  RegionClosing: 'fencing is in progress (RegionClosing)',
-  PersonDecides: 'you must choose the active region (PersonDecides)',
-  GateClosed: 'the fence is in the active region (GateClosed)',
-};
-
 function fencingLines({
   scenario,
   direction: { from, to, reversed },
@@ -227,7 +220,7 @@ function fencingLines({
     // Otherwise one of the problems has the message.
     fenced.status === 'True'
       ? `Fenced: ${line(fenced.message)}`
-      : `${fenced.reason === 'ControllersRunTwice' ? 'Partly' : 'Not'} fenced: ${PLAIN[fenced.reason] ?? line(fenced.reason)}`,
+      : `${fenced.reason === 'ControllersRunTwice' ? 'Partly' : 'Not'} fenced: ${line(describeReason(fenced.reason))}`,
   ];
 }
 

@@ -63,6 +63,22 @@ export const CONFIRMATION_REQUIRED = {
   state: 'Confirmation required',
 } as const;
 
+/** The manual's words for the conditions and reasons that keep other names, because alerts and runbooks rely on them. */
+export const PLAIN_NAMES: Readonly<Record<string, string>> = {
+  Closable: 'Fencing permitted',
+  OtherRegionClosed: 'the other region is fenced',
+  RegionSilent: 'the old region is unreachable',
+  RegionClosing: 'fencing is in progress',
+  PersonDecides: 'you must choose the active region',
+  GateClosed: 'the fence is in the active region',
+  NamesElsewhere: 'DNS points to the other region',
+  MuchVanished: 'mass deletion',
+  ProofFailed: 'the DR test failed',
+};
+
+export const describeReason = (reason: string): string =>
+  reason in PLAIN_NAMES ? `${PLAIN_NAMES[reason]} (${reason})` : reason;
+
 type ConditionOf<Type> = Omit<Condition, 'type'> & { readonly type: Type };
 
 export const conditionOf = <Type extends DRScenarioCondition>(
