@@ -124,12 +124,13 @@ export interface ExecRequest extends Releasing {
   readonly input?: Promise<string>;
 }
 
+export type ExecEnd =
+  | { readonly kind: 'exited'; readonly code: number }
+  /** The command could not be started, for example because it does not exist. `message` is the container runtime's. */
+  | { readonly kind: 'not-started'; readonly message: string };
+
 /** `output` is the end of stderr, or of stdout if stderr is empty. */
-export type ExecResult =
-  | { readonly kind: 'exited'; readonly code: number; readonly output: string }
-  /** `message` comes from the container runtime. */
-  | { readonly kind: 'not-started'; readonly message: string; readonly output: string }
-  | { readonly kind: 'timed-out'; readonly output: string };
+export type ExecResult = (ExecEnd | { readonly kind: 'timed-out' }) & { readonly output: string };
 
 export interface AttachRequest {
   readonly container: string;

@@ -8,7 +8,7 @@ import type { Clock } from '../../../domain/base/time.ts';
 import type { NamespacedName } from '../../../domain/records/scenario/replicator-subjects.ts';
 import { DeadlineExceededError, orAborted, withDeadline } from '../../runtime/deadline.ts';
 import { deferred } from '../../runtime/disposal.ts';
-import type { Attachment, AttachRequest, ExecRequest, ExecResult } from '../cluster.ts';
+import type { Attachment, AttachRequest, ExecEnd, ExecRequest, ExecResult } from '../cluster.ts';
 import { KubeError } from '../errors.ts';
 import { PODS } from '../resource-types.ts';
 import type { ApiRequest } from './api-request.ts';
@@ -138,11 +138,6 @@ const STATUS = 3;
 
 /** How many bytes of output are kept. The tail is kept because it usually explains a failure. */
 export const MAX_OUTPUT_BYTES = 1024;
-
-export type ExecEnd =
-  | { readonly kind: 'exited'; readonly code: number }
-  /** The command could not be started, for example because it does not exist. `message` is the container runtime's. */
-  | { readonly kind: 'not-started'; readonly message: string };
 
 const stdinMessage = (text: string): Buffer => Buffer.concat([Buffer.of(STDIN), Buffer.from(text)]);
 
