@@ -306,7 +306,7 @@ groups:
           description: "Without them nothing can be replicated from or restored into this region. Run kubectl dr doctor, then replace the kubeconfig, or repair the identity whose short-lived token is not being renewed."
           runbook: docs/runbooks/AntipodeCredentialsExpire.md
       # A region that is down has its own alert, and one that runs no application has nothing to fence.
-      - alert: AntipodeFenceAgentSilent
+      - alert: AntipodeFenceAgentUnresponsive
         expr: |
           max without (instance, pod, condition, status) (antipode_region_condition{condition="SelfFencing", status!="True"}) == 1
           and max without (instance, pod, condition, status) (antipode_region_condition{condition="Reachable", status="True"}) == 1
@@ -317,7 +317,7 @@ groups:
         annotations:
           summary: "The fence agent in region {{ $labels.region }} does not answer"
           description: "If Antipode is cut off from this region, a failover cannot stop the applications there (split-brain risk). Run kubectl dr doctor."
-          runbook: docs/runbooks/AntipodeFenceAgentSilent.md
+          runbook: docs/runbooks/AntipodeFenceAgentUnresponsive.md
 
       - alert: AntipodeOperatorDown
         expr: absent(antipode_leader == 1) or sum(antipode_leader) < max(antipode_expected_leaders)

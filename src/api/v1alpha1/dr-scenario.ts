@@ -106,7 +106,7 @@ export const drScenarioStatus = z.object({
     .optional()
     .describe('Internal: where the last failover, switchover or failback placed the application.'),
   attemptedPlacement: attemptedPlacement.optional(),
-  gates: fencesStatus.optional().describe('State of the fence in each region.'),
+  gates: fencesStatus.optional().describe('Internal: the state of the fence in each region.'),
   dnsState: dnsState.optional(),
   fencingState: fencingState.optional(),
   inheritedEpoch: optionalInt.describe(

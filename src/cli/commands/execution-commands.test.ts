@@ -151,7 +151,7 @@ describe('antipode failover', () => {
       'Failover of shop from eu-west to eu-north',
       `  recovery point: ${point.name}`,
       '  data loss: everything in 1 volume (shop/db)',
-      '  prediction: uncertain: the preflight checks have not run yet',
+      '  prediction: uncertain (the preflight checks have not run yet)',
       '  source: eu-west is down. It will NOT be fenced until Antipode has the permission, so both regions can run the application, and new writes in eu-west are lost (split-brain risk)',
       'Started Failover shop-0301120200 of shop',
     ]);

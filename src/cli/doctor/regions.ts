@@ -42,7 +42,7 @@ const REMEDIES: Readonly<Partial<Record<RegionHealthReason, string>>> = {
   TooFewObservers: 'fix the observers named in the message; until then, failover must be started manually',
   WaitingForObservers: 'run doctor again in a moment',
   ScaledToZero: 'run a DR test to check that its autoscaler adds nodes',
-  AgentSilent:
+  AgentUnresponsive:
     'check its Pod in the region: kubectl logs -n antipode-system -l app.kubernetes.io/component=fence-agent',
   AgentMissing: "upgrade the region's chart, with bothWays=true",
   BucketKeyInRegion:

@@ -99,11 +99,11 @@ export const CATALOGUE: Readonly<Record<string, Readonly<Record<string, Entry>>>
     ],
     'region connect': [
       'Give a recovery region a new cluster',
-      ['Use the context drill as the standby', 'region connect eu-west-2 --recovery drill'],
+      ['Use the context spare as the standby', 'region connect eu-west-2 --recovery spare'],
     ],
     'region disconnect': [
       'Stop using a recovery cluster',
-      ['Clean it up before you delete it', 'region disconnect eu-west-2 --recovery drill'],
+      ['Clean it up before you delete it', 'region disconnect eu-west-2 --recovery spare'],
     ],
     'region status': ['Predict a failover of the region', REGION_STATUS],
     'region audit': [

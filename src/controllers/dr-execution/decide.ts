@@ -187,7 +187,7 @@ function servingCondition(
     return condition('Serving', 'True', reason, describeServing(serving, region));
   }
   const message = `the application is not known to be serving traffic from ${region}`;
-  return isOver ? condition('Serving', 'False', 'NothingServes', message) : undefined;
+  return isOver ? condition('Serving', 'False', 'NotServing', message) : undefined;
 }
 
 export function abandonedStatus(

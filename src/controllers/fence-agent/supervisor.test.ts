@@ -132,7 +132,7 @@ test("a cluster that replaces another is not credited with the old agent's answe
   await check();
 
   expect(config()?.cluster).toBe('second');
-  expect(await check(9)).toBe('AgentSilent');
+  expect(await check(9)).toBe('AgentUnresponsive');
 });
 
 test('an agent that is lost with its nodes is found silent, although the API server answers', async () => {
@@ -140,7 +140,7 @@ test('an agent that is lost with its nodes is found silent, although the API ser
   health.verdict = 'Failed';
   await check();
 
-  expect(await check(9)).toBe('AgentSilent');
+  expect(await check(9)).toBe('AgentUnresponsive');
 });
 
 test('a lost ping is sent again to a region that is cut off', async () => {
@@ -148,7 +148,7 @@ test('a lost ping is sent again to a region that is cut off', async () => {
   health.reachable = 'False';
   await check();
   files.delete('antipode/agents/first/orders/ping.json');
-  expect(await check(9)).toBe('AgentSilent');
+  expect(await check(9)).toBe('AgentUnresponsive');
   await answer();
 
   expect(await check(15)).toBe('AgentWatching');

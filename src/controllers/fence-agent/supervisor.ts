@@ -66,7 +66,7 @@ const SELF_FENCING = 'SelfFencing';
 const lacking = (reason: RegionHealthReason, why: string) => update(SELF_FENCING, 'False', reason, why);
 const NO_BUCKET = lacking('NoBucket', 'the installation has no bucket for fence orders');
 const MISSING = lacking('AgentMissing', 'the region has no fence agent');
-const SILENT = lacking('AgentSilent', 'the fence agent does not answer through the bucket');
+const SILENT = lacking('AgentUnresponsive', 'the fence agent does not answer through the bucket');
 const NO_KEY = lacking('AgentUnchecked', 'the fence agent needs a key: set volumes.mover.credentialsSecret');
 const WATCHING = update(SELF_FENCING, 'True', 'AgentWatching', 'the fence agent answers through the bucket');
 const EXPOSED = `${WATCHING.message}, but the region has the bucket's key, which can delete all recovery points`;

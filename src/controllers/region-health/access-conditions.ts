@@ -34,7 +34,7 @@ function accepted({ access }: RegionCheckResults): Update {
 
 function reachable({ controlPlane, access }: RegionCheckResults, wasSeen: boolean): Update {
   if (controlPlane.kind === 'silent') {
-    const status = controlPlane.reason === 'NotAsked' ? 'Unknown' : 'False';
+    const status = controlPlane.reason === 'NotQueried' ? 'Unknown' : 'False';
     const mayBeWrongHost = !wasSeen && WRONG_HOST_REASONS.has(controlPlane.reason);
     const remedy = mayBeWrongHost && access.kind === 'available' ? loopbackRemedy(access.cluster.server) : '';
     const message = `the API server ${controlPlane.why}: ${controlPlane.detail}${remedy}${refusalRemedy(controlPlane.reason, access)}`;

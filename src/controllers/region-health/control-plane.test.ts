@@ -49,7 +49,7 @@ test('no response is not contact and indicates an outage', async () => {
 
 test('no request is sent without credentials', async () => {
   expect(await checkWithError('Unauthorized')).toMatchObject({
-    reason: 'NotAsked',
+    reason: 'NotQueried',
     why: 'cannot be queried',
     detail: 'west: cannot get /readyz',
     contact: false,

@@ -180,7 +180,7 @@ const UNEXPECTED_RESPONSE: Explanation = {
 };
 
 export const NOT_QUERIED: Explanation = {
-  reason: 'NotAsked',
+  reason: 'NotQueried',
   why: 'cannot be queried',
   contact: false,
   indicatesOutage: false,

@@ -511,7 +511,7 @@ describe('a region that cannot be observed', () => {
     });
     expect(findCondition(status.conditions ?? [], 'Reachable')).toMatchObject({
       status: 'Unknown',
-      reason: 'NotAsked',
+      reason: 'NotQueried',
     });
     expect(events).toContain('Warning west KubeconfigSecretNotFound: Secret dr/west does not exist');
     access.set('west', available(west));

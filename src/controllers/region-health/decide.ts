@@ -141,7 +141,7 @@ function contactCheckOf(
   { object, rules }: ValidSubject,
   results: RegionCheckResults,
 ): RegionObservation | undefined {
-  const blind = results.controlPlane.kind === 'silent' && results.controlPlane.reason === 'NotAsked';
+  const blind = results.controlPlane.kind === 'silent' && results.controlPlane.reason === 'NotQueried';
   if (blind && results.probes.length === 0) return undefined;
   const answered = results.controlPlane.kind === 'answers' || results.controlPlane.contact;
   const contact = answered || results.probes.some(({ outcome }) => outcome.kind === 'passed');

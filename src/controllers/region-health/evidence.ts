@@ -82,7 +82,7 @@ function observeNodes(
   const { cluster, otherCluster } = cache;
   const unseen = { zones: new Map(), cluster, othersReady: false };
   if (controlPlane.kind === 'silent') {
-    const silent = { ...controlPlane, unasked: controlPlane.reason === 'NotAsked' };
+    const silent = { ...controlPlane, unasked: controlPlane.reason === 'NotQueried' };
     return { ...unseen, controlPlane: silent, discovered: cache.zones, otherCluster };
   }
   const { uid } = controlPlane.cluster;

@@ -140,8 +140,8 @@ export function invalidStatus(
   const message = `the spec is invalid: ${problem}`;
   const updates: Update[] = [
     { type: 'Accepted', status: 'False', reason: 'InvalidSpec', message: problem },
-    { type: 'Reachable', status: 'Unknown', reason: 'NotAsked', message },
-    { type: 'Healthy', status: 'Unknown', reason: 'NothingKnown', message },
+    { type: 'Reachable', status: 'Unknown', reason: 'NotQueried', message },
+    { type: 'Healthy', status: 'Unknown', reason: 'HealthUnknown', message },
   ];
   return truncateToSchema(regionHealthStatus, {
     ...before,
@@ -277,12 +277,12 @@ const HEALTH: Readonly<Record<Verdict, Pick<Update, 'status' | 'reason'>>> = {
   Degraded: { status: 'False', reason: 'RegionDegraded' },
   Failed: { status: 'False', reason: 'RegionFailed' },
   Unreachable: { status: 'Unknown', reason: 'ControlPlaneUnreachable' },
-  Unknown: { status: 'Unknown', reason: 'NothingKnown' },
+  Unknown: { status: 'Unknown', reason: 'HealthUnknown' },
 };
 
 function health(verdict: Verdict, { isolated, raw, message }: Decision): Update {
   if (verdict !== 'Unknown') return { type: 'Healthy', ...HEALTH[verdict], message };
-  const unproven = raw.isIdle ? 'ScaledToZero' : raw.unproven ? 'NoProbePassedYet' : 'NothingKnown';
+  const unproven = raw.isIdle ? 'ScaledToZero' : raw.unproven ? 'NoProbePassedYet' : 'HealthUnknown';
   return { type: 'Healthy', status: 'Unknown', reason: isolated ? 'ObserverIsolated' : unproven, message };
 }
 

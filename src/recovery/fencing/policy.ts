@@ -95,7 +95,7 @@ export function fencePolicy(scenario: ScenarioName, placement: Placement, side: 
     controllers.length === 0 ? '' : ` || ${IS_OWN.replaceAll('variables.members', 'variables.spared')}`;
   const closed = {
     expression: `object.kind == 'PodTemplate' || request.dryRun || ${IS_EXEMPT} || ${placement.state === 'Moving' ? 'false' : IS_DEPLOYED} || !(${side.members === undefined ? 'true' : IS_OWN})${spared}${clusterExemption(side)}`,
-    message: `closed by Antipode: DRScenario ${scenario.namespace}/${scenario.name} runs in ${placement.active.region}`,
+    message: `fenced by Antipode: DRScenario ${scenario.namespace}/${scenario.name} runs in ${placement.active.region}`,
     reason: 'Forbidden',
   };
   return {

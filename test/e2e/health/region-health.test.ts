@@ -245,7 +245,7 @@ describe('a kubeconfig that cannot be used', () => {
     await put(name);
     const { message } = await condition(name, 'Accepted', 'KubeconfigInvalid');
     expect(message).toContain('not valid YAML');
-    await condition(name, 'Reachable', 'NotAsked');
+    await condition(name, 'Reachable', 'NotQueried');
     await verdict('Unreachable', name);
   });
 

@@ -156,7 +156,7 @@ test('a failed region is fenced when it returns, its unreplicated changes are li
   const { divergence } = await scenario.untilProtectedIn(lab.recovery);
   expect(await appsIn(lab.source, FRONT, DATA)).toEqual([]);
   await expect(lab.source.kubectl(['-n', FRONT, 'run', 'by-hand', '--image=x'])).rejects.toThrow(
-    /closed by Antipode: DRScenario round-dr\/shop runs in eu-north/,
+    /fenced by Antipode: DRScenario round-dr\/shop runs in eu-north/,
   );
   expect(divergence?.changes).toEqual([`Changed ConfigMap/${FRONT}/web-config: data.late`]);
   expect(divergence?.claims).toContain(`PersistentVolumeClaim/${DATA}/data-db-0`);

@@ -272,7 +272,7 @@ test('a fence stops a VM, whose state survives the final capture and its return 
   );
 
   expect(await live(admin.source, launcher)).toBeUndefined();
-  await expect(create(launcher)).rejects.toThrow('closed by Antipode');
+  await expect(create(launcher)).rejects.toThrow('fenced by Antipode');
   await create(aLauncherOf(await create(anInstanceOf(await create(aVm(`${namespace}/db-2`))))));
 
   await admin.lab.source.kubectl([

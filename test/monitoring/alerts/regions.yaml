@@ -71,7 +71,7 @@ tests:
       - { expr: 'ALERTS{alertstate="firing"}', eval_time: 10m }
       - expr: count by (alertname, region) (ALERTS{alertstate="firing"})
         eval_time: 18m
-        exp_samples: [{ labels: '{alertname="AntipodeFenceAgentSilent", region="active"}', value: 1 }]
+        exp_samples: [{ labels: '{alertname="AntipodeFenceAgentUnresponsive", region="active"}', value: 1 }]
 
   - name: a missing leader fires after five minutes, but not while another replica takes over
     interval: 1m

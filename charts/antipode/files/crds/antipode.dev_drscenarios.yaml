@@ -2889,49 +2889,13 @@ spec:
                   x-kubernetes-preserve-unknown-fields: true
                   x-kubernetes-map-type: atomic
                 gates:
-                  description: State of the fence in each region.
+                  description: 'Internal: the state of the fence in each region.'
                   type: array
                   items:
                     type: object
-                    properties:
-                      region:
-                        description: Name of a RegionHealth.
-                        type: string
-                        minLength: 1
-                        maxLength: 253
-                        pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
-                      state:
-                        description: 'Last observed state. Open: Pods may start. Closing: new Pods are rejected, but some are still running. Closed: fenced. Absent: the region has no fence.'
-                        type: string
-                        enum:
-                          - Open
-                          - Closing
-                          - Closed
-                      epoch:
-                        description: Epoch of the fence.
-                        type: integer
-                        format: int64
-                      closable:
-                        description: 'Whether Antipode is permitted to fence the region. Absent: the region was never reachable.'
-                        type: boolean
-                      lacks:
-                        description: The chart values whose permissions the region did not grant at the last check.
-                        type: array
-                        items:
-                          type: string
-                          enum:
-                            - bothWays
-                            - recovery.tests
-                            - hooks.enabled
-                            - mover.enabled
-                        maxItems: 4
-                        x-kubernetes-list-type: atomic
-                    required:
-                      - region
-                  maxItems: 16
-                  x-kubernetes-list-type: map
-                  x-kubernetes-list-map-keys:
-                    - region
+                    x-kubernetes-preserve-unknown-fields: true
+                    x-kubernetes-map-type: atomic
+                  x-kubernetes-list-type: atomic
                 divergence:
                   description: Unreplicated changes in the region that the last failover left.
                   type: object

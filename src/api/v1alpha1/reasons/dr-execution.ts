@@ -92,7 +92,7 @@ export const drExecutionReasons = {
   HealthCheckFailed:
     'The Pods are ready, but the step `verify` found that a database, Service or custom resource does not work as in the source.',
   NoWorkloads: 'No restored workload has replicas, so it is unknown whether anything serves users.',
-  NothingServes: 'No DNS record was switched, or not all long-running workloads became ready.',
+  NotServing: 'No DNS record was switched, or not all long-running workloads became ready.',
   // Events
   ExecutionStarted: 'The plan was recorded and the first step is being started.',
   ExecutionRefused: 'A safety rule refused the execution; the message names the rule.',

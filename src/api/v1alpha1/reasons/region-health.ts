@@ -20,7 +20,7 @@ export const regionHealthReasons = {
   NotReady: 'The API server reports that it is not ready or is overloaded.',
   UnexpectedAnswer: 'The endpoint responds, but not like a Kubernetes API server.',
   NoCluster: 'The region has no clusterRef, so there is nothing to check.',
-  NotAsked: 'The API server was not queried because the kubeconfig or its credentials are unusable.',
+  NotQueried: 'The API server was not queried because the kubeconfig or its credentials are unusable.',
   // CredentialsCurrent
   CredentialsCurrent:
     'The credentials are renewed automatically, are valid for more than a week, or have no known expiry.',
@@ -33,7 +33,7 @@ export const regionHealthReasons = {
   AgentWatching:
     'The fence agent answers through the bucket, so the region can be fenced without its API server.',
   BucketKeyInRegion: "The fence agent answers, but the region has the bucket's key.",
-  AgentSilent: 'The fence agent does not answer. Its log says why.',
+  AgentUnresponsive: 'The fence agent does not answer. Its log says why.',
   AgentMissing: 'The region has no fence agent: its chart is older, or lacks bothWays.',
   AgentUnchecked: 'The operator cannot use the bucket, or cannot give the fence agent its credentials.',
   NoBucket: "The installation's store is not a bucket, so no region can fence itself.",
@@ -53,7 +53,7 @@ export const regionHealthReasons = {
   RegionDegraded: 'Some zones or probes fail or are slow, but not enough for the region to be failed.',
   RegionFailed: 'Enough zones have been failed for the configured time.',
   ControlPlaneUnreachable: 'The API server is unreachable, but the probes do not indicate a region failure.',
-  NothingKnown: 'Neither nodes nor probes provide any information about the region.',
+  HealthUnknown: 'Neither nodes nor probes provide any information about the region.',
   NoProbePassedYet:
     'The nodes are healthy, but no probe has passed since it was added or changed, so it is unknown whether users are served.',
   ScaledToZero:

@@ -32,7 +32,7 @@ export interface Prediction {
 }
 
 export const describePrediction = ({ outcome, basis }: Prediction): string =>
-  `${OUTCOMES[outcome]}: ${basis}`;
+  `${OUTCOMES[outcome]} (${basis})`;
 
 /** @returns the point that the operator would choose, or why there is none */
 export function plannedPoint(facts: ScenarioFacts, request: Request): PointStatus | string {
