@@ -27,6 +27,8 @@ import { MoverError } from './error.ts';
 import { FILES, merge, pin, refusal, withdraw } from './exchange.ts';
 import { flush, hasCode, ifAccessible, literalPattern, WORK_FOLDER } from './files.ts';
 import { withUnlock } from './locks.ts';
+import { unlessStaleIndex } from './prune.ts';
+import { intactReplacement, REPLACES_TAG } from './replacement.ts';
 import { EXIT, failureOf, query, type Restic, type ResticRun } from './restic.ts';
 import { isDiskFull, lacksOnlyOwners, RESTORE_FLAGS } from './restore.ts';
 
@@ -52,13 +54,25 @@ const USABLE_SPACE = 0.9;
 const MAX_PATTERNS = 1000;
 
 export async function putBack(operation: PutBackOperation, place: Place): Promise<MoverResult> {
-  const { source } = operation;
+  const [{ source }, result] = [operation, await attempt(operation, place)];
+  // A download takes no lock, so a prune may have moved its data.
+  if (result.kind === 'Failed' && result.reason === 'RepositoryDamaged') return attempt(operation, place);
+  if (result.kind !== 'Failed' || result.reason !== 'ResticFailed' || 'undo' in source) return result;
+  const { value } = await query(place.restic, ['snapshots', `--tag=${REPLACES_TAG}${source.snapshot}`]);
+  const snapshot = intactReplacement(value);
+  return snapshot === undefined ? result : attempt({ ...operation, source: { snapshot } }, place);
+}
+
+async function attempt(operation: PutBackOperation, place: Place): Promise<MoverResult> {
+  const [{ source }, { keeper }] = [operation, place];
   try {
     // This writes a lock, so nothing is replaced while the bucket would refuse the replaced files.
-    check(await withUnlock(place.keeper, { endedHosts: [] }, () => place.keeper(['cat', 'config'])));
+    const opened = await withUnlock(keeper, { endedHosts: [] }, () => keeper(['cat', 'config']));
+    // After a key rotation, no copy may have created the repository yet.
+    check(opened.code === EXIT.noRepository ? await keeper(['init']) : opened);
     // The replaced files are usually in the newest copy too, and restic uploads nothing that its index lists.
-    const damage = await findMissingPacks(place.keeper);
-    if (damage !== undefined) return damage;
+    const damage = await findMissingPacks(keeper);
+    if (damage !== undefined) return await unlessStaleIndex(damage, keeper);
     await uploadReplaced(place);
     const downloads = await ('undo' in source
       ? replacedBy(source.undo, place)

@@ -20,7 +20,7 @@ export function* putBack(
   keeper: Restic,
 ): Stages {
   yield 'write';
-  keeper.open();
+  keeper.openOrCreate();
   yield* uploadReplaced(disk, keeper);
 
   yield 'read';
