@@ -2,7 +2,8 @@
 
 import { textAt } from '../../../api/fields.ts';
 import { objectKey } from '../../../api/object.ts';
-import { explainFailure } from '../../../domain/data/mover/pod.ts';
+import { explainFailure, startOfTask } from '../../../domain/data/mover/pod.ts';
+import { earlierRepositories } from '../../../domain/data/mover/repository.ts';
 import { isReadWriteMany } from '../../../domain/data/mover/source-node.ts';
 import type { FailureReason } from '../../../domain/data/mover/task.ts';
 import { snapshotTimeoutOf } from '../../../domain/data/volumes/snapshots.ts';
@@ -11,7 +12,7 @@ import type { Observation } from '../../../domain/records/journal/reducer.ts';
 import { listOf } from '../../../system/kube/requests.ts';
 import { PODS } from '../../../system/kube/resource-types.ts';
 import type { PutBackRequest } from '../../volume-requests.ts';
-import { LIVE_LABEL, MOVER_LABEL, type PointOwner } from '../kinds.ts';
+import { LIVE_LABEL, MOVER_LABEL, type PointOwner, REPOSITORY_ANNOTATION } from '../kinds.ts';
 import { volumeOfClaim } from '../persistent-volumes.ts';
 import { whyNotStarted } from '../task-pods.ts';
 import { type MoverAccess, type MoverDeps, moverAccess } from './access.ts';
@@ -21,6 +22,7 @@ import { moverId, moverMarks, moverSelector, uniqueName } from './marks.ts';
 import { startPod } from './pods.ts';
 import { removeMoverObjects } from './remove.ts';
 import { currentRepository } from './repository/current-repository.ts';
+import { diagnose } from './repository/health.ts';
 import { createAlias } from './source-volumes.ts';
 
 type Request = PutBackRequest & { readonly mover: MoverDeps; readonly creator: PointOwner };
@@ -36,13 +38,16 @@ const sourceOf = ({ operation, keptIn, restic }: Request, keeper: string): strin
 
 /** Does the next step. @throws KubeError, StoreError */
 export async function putBack(request: Request, signal: AbortSignal): Promise<Observation> {
-  const { mover, creator, region, claim, users, restic, volumes } = request;
+  const { mover, creator, region, claim, users, restic, volumes, operation } = request;
   const access = await moverAccess(mover, region, volumes, signal);
   if (typeof access === 'string') return { kind: 'blocked', message: access };
   // After a key rotation, nothing is written to the repositories of older points.
-  const keeper = await currentRepository({ ...restic, isNamedAfterPvc: false }, undefined, access, signal);
+  const current = await currentRepository({ ...restic, isNamedAfterPvc: false }, undefined, access, signal);
   const labelSelector = moverSelector(creator, 'staging', runKey(request));
   const [pod] = await listOf(region, PODS, { namespace: MOVER_NAMESPACE, labelSelector }, signal);
+  // The key may have been rotated since the Pod got its task. The region must not choose any other repository.
+  const noted = pod?.metadata.annotations?.[REPOSITORY_ANNOTATION];
+  const keeper = earlierRepositories(current, access.keyring.keys).find((one) => one === noted) ?? current;
   const sessions = [[sourceOf(request, keeper), 'Read'] as const, [keeper, 'Add', 'keeper'] as const];
   const task = { startTimeout: snapshotTimeoutOf(volumes), sessions };
   const run = pod && (await followMover(pod, access, task, signal));
@@ -56,11 +61,15 @@ export async function putBack(request: Request, signal: AbortSignal): Promise<Ob
   if ((run?.kind === 'PodStarting' || run?.kind === 'PodOverdue') && !isInTheWay)
     return { kind: 'waiting', message: await whyNotStarted(run.pod, region, signal) };
   await removeMoverObjects(region, labelSelector, signal);
-  if (run?.kind !== 'PodEnded') return start(request, keeper, access, signal);
+  if (run?.kind !== 'PodEnded') return start(request, current, access, signal);
   const { result } = run;
   if (result.kind === 'Failed') {
-    const message = explainFailure(result, region.name);
-    return { kind: RETRIED.includes(result.reason) ? 'blocked' : 'failed', message };
+    const copy = 'undo' in operation.source ? {} : { copy: operation.source };
+    const work = { ...copy, repository: keeper, startedAt: startOfTask(run.pod) ?? mover.clock.now() };
+    // The result does not name the damaged one of two repositories.
+    const cause = sourceOf(request, keeper) === keeper ? await diagnose(result, work, mover, signal) : result;
+    const message = explainFailure(cause, region.name);
+    return { kind: RETRIED.includes(cause.reason) ? 'blocked' : 'failed', message };
   }
   const hasChanged = result.kind === 'PutBack' && result.hasChanged;
   const message = hasChanged ? 'the replaced files are kept for 30 days' : 'no file differed';
@@ -86,7 +95,8 @@ async function start(
   if (typeof placement === 'string') return { kind: 'failed', message: placement };
   const [name, toKeeper] = [uniqueName(mover, id), await connectionFor(access, keeper, 'Add', signal)];
   // The cleanup of a restore removes the objects with this purpose, however it ends.
-  const { labels, annotations } = moverMarks(creator, 'staging', request.point, runKey(request));
+  const { labels, annotations: own } = moverMarks(creator, 'staging', request.point, runKey(request));
+  const annotations = { ...own, [REPOSITORY_ANNOTATION]: keeper };
   const marks = { labels: { ...labels, [LIVE_LABEL]: 'true' }, annotations };
   await createAlias(volume, { region, name, marks }, mover.clock, signal);
   // SELinux nodes relabel a writable volume, and a container with a random level can only use files without categories.

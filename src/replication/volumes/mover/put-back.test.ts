@@ -1,0 +1,130 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { memoryCluster } from '../../../../test/support/memory-cluster.ts';
+import { anObject } from '../../../../test/support/objects.ts';
+import { silent } from '../../../../test/support/silent-log.ts';
+import { directoryStore } from '../../../../test/support/store/directory-store.ts';
+import { aKey, keyringOf } from '../../../../test/support/store/keyring.ts';
+import { millis } from '../../../domain/base/time.ts';
+import { REPOSITORIES, snapshotKey } from '../../../domain/data/mover/repository.ts';
+import { failure, type MoverResult } from '../../../domain/data/mover/task.ts';
+import { keySecretData } from '../../../domain/objects/point-format/recovery-key.ts';
+import { systemClock } from '../../../system/clock.ts';
+import { createSlots } from '../../../system/runtime/slots.ts';
+import { sha256 } from '../../objects/digest.ts';
+import { readHealth } from '../../points/repositories.ts';
+import { REPOSITORY_ANNOTATION } from '../kinds.ts';
+import { putBack } from './put-back.ts';
+
+const { signal } = new AbortController();
+const clock: typeof systemClock = {
+  ...systemClock,
+  sleep: (_, until) => systemClock.sleep(millis(0), until),
+};
+const [repository, snapshot] = ['dr.shop/shop.data', 'a'.repeat(64)];
+const DAMAGED = failure('RepositoryDamaged', 'ciphertext verification failed');
+
+/** A restore of a file from `repository`. */
+async function aRestore() {
+  const kinds = { '': ['Pod', 'Secret', 'ConfigMap', 'PersistentVolume', 'PersistentVolumeClaim'] };
+  const memory = memoryCluster('eu-west', kinds);
+  const { cluster: region, put, objects } = memory;
+  const claim = anObject('PersistentVolumeClaim', 'shop/data', {
+    metadata: { uid: 'data' },
+    spec: { volumeName: 'pv', accessModes: ['ReadWriteOnce'] },
+    status: { phase: 'Bound' },
+  });
+  put(claim, anObject('PersistentVolume', 'pv', { spec: { claimRef: { uid: 'data' }, local: {} } }), {
+    ...anObject('ConfigMap', 'antipode-data/antipode-mover'),
+    data: { image: 'antipode' },
+  });
+  const directory = mkdtempSync(join(tmpdir(), 'antipode-put-back-'));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const [store, file] = [directoryStore(directory), Uint8Array.of(1)];
+  for (const name of ['config', `keys/${sha256(file)}`, `snapshots/${snapshot}`])
+    await store.put(`${REPOSITORIES}${repository}/${name}`, file, signal);
+  const [first, second] = [await aKey(), await aKey()];
+  let keyring = keyringOf([first]);
+  const mover = {
+    clock,
+    log: silent,
+    random: () => 0,
+    secrets: async () => keySecretData(keyring),
+    slots: createSlots(),
+    renewals: new Map(),
+    store,
+    bucket: { s3: { bucket: 'points', region: 'eu', endpoint: 'https://store.invalid' } },
+  };
+  const creator = { owner: { namespace: 'dr', name: 'shop', uid: 'u' }, store: 'points' };
+  const operation = { id: 'restore1', path: '/ledger', source: { snapshot } };
+  const request = { mover, creator, region, claim, users: [], point: 'p', volumes: {}, operation };
+  const step = () =>
+    putBack(
+      { ...request, restic: { repository, snapshot } } as unknown as Parameters<typeof putBack>[0],
+      signal,
+    );
+  return {
+    store,
+    start: step,
+    annotate: (name: string) => {
+      const annotations = { [REPOSITORY_ANNOTATION]: name };
+      for (const pod of [...objects.values()].filter(({ kind }) => kind === 'Pod'))
+        put({ ...pod, metadata: { ...pod.metadata, annotations } });
+    },
+    rotateKey: () => (keyring = keyringOf([second, first])),
+    end: (result: MoverResult) => {
+      const terminated = { reason: 'Completed', message: JSON.stringify(result) };
+      const pod = objects.keys().find((key) => key.startsWith('Pod/')) ?? '';
+      memory.setStatus(pod, { containerStatuses: [{ name: 'mover', state: { terminated } }] });
+      return step();
+    },
+  };
+}
+
+test('the undo looks where the Pod has kept the replaced files, although the key was rotated since', async () => {
+  const { start, rotateKey, end } = await aRestore();
+  await start();
+
+  rotateKey();
+
+  expect(await end({ kind: 'PutBack', hasChanged: true })).toMatchObject({ kind: 'done', token: repository });
+});
+
+test("a Pod that names another PVC's repository is not believed", async () => {
+  const { start, annotate, end } = await aRestore();
+  await start();
+
+  annotate('dr.blog/blog.data');
+
+  expect(await end({ kind: 'PutBack', hasChanged: true })).toMatchObject({ kind: 'done', token: repository });
+});
+
+test('damage is recorded, so that the next capture repairs it', async () => {
+  const { store, start, end } = await aRestore();
+  await start();
+
+  expect(await end(DAMAGED)).toMatchObject({ kind: 'failed' });
+  expect(await readHealth(store, repository, signal)).toEqual({ damage: DAMAGED.detail });
+});
+
+test("an earlier key's repository is not blamed for damage that may be in the current one", async () => {
+  const { store, start, rotateKey, end } = await aRestore();
+  rotateKey();
+  await start();
+
+  expect(await end(DAMAGED)).toMatchObject({ kind: 'failed' });
+  expect(await readHealth(store, repository, signal)).toEqual({});
+});
+
+test('another failure of restic is retried, unless the snapshot is missing', async () => {
+  const { store, start, end } = await aRestore();
+  await start();
+  expect(await end(failure('ResticFailed', ''))).toMatchObject({ kind: 'blocked' });
+
+  await store.remove(snapshotKey(repository, snapshot), signal);
+  await start();
+
+  expect(await end(failure('ResticFailed', ''))).toMatchObject({ kind: 'failed' });
+});
