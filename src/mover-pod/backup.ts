@@ -5,12 +5,14 @@ import { dirname, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { numberAt, textAt } from '../api/fields.ts';
 import { firstFew } from '../domain/base/first-few.ts';
+import { isWithin } from '../domain/base/paths.ts';
 import { isSmallCopy } from '../domain/data/mover/daily-read.ts';
 import { POINT_TAG } from '../domain/data/mover/repository.ts';
 import {
   type BackupOperation,
   failure,
   type MoverResult,
+  type OverlayOperation,
   type SqliteFiles,
   type SqliteOutcome,
 } from '../domain/data/mover/task.ts';
@@ -63,9 +65,12 @@ export interface BackupPlace extends SqlitePlace {
 /** `omitted` has the busy folders, which the snapshot lacks. */
 type BaseResult = MoverResult & { readonly omitted?: readonly string[] };
 
-export async function backUp(operation: BackupOperation, place: BackupPlace, tag = ''): Promise<BaseResult> {
+/** With `beside`, the snapshot completes a base, and lacks the paths of its databases. */
+type Copy = BackupOperation & { readonly beside?: Pick<OverlayOperation, 'base' | 'paths'> };
+
+export async function backUp(operation: Copy, place: BackupPlace): Promise<BaseResult> {
   const { restic, volume } = place;
-  const { replaces, reuse, busy, previous: snapshot } = operation;
+  const { replaces, reuse, busy, beside, previous: snapshot } = operation;
   if (replaces !== undefined && replaces.fingerprint !== fingerprintOf(asSource(volume, operation.exclude)))
     return { kind: 'Differs' };
   const flushedAt = operation.flush === true ? place.clock.now() : undefined;
@@ -80,7 +85,7 @@ export async function backUp(operation: BackupOperation, place: BackupPlace, tag
   const room = busy ? MAX_BYTES.withRoot - Buffer.byteLength(JSON.stringify(await rootOf(place))) : 0;
   const surveyed = surveyOrFailure(volume, operation, Math.min(room, MAX_BYTES.paths));
   if ('reason' in surveyed) return (await checking) ?? surveyed;
-  const { source, bytes, sampler, recent, sweeper, omitted } = surveyed;
+  const { source, bytes, sampler, recent, sweeper, omitted, unstored } = surveyed;
 
   const swept = sweeper?.patterns ?? [];
   const sample = sampler.sample(volume, place.onWarning);
@@ -88,7 +93,7 @@ export async function backUp(operation: BackupOperation, place: BackupPlace, tag
   // A small volume needs little memory too, so its copy does not wait for the check.
   const problem = isSmall ? undefined : await checking;
   if (problem !== undefined) return problem;
-  const skipped = [...source.skipped, ...omitted];
+  const skipped = [...source.skipped, ...omitted, ...(beside?.paths ?? [])];
   const cwd = hasEntriesToStore({ root: volume, skipped })
     ? (place.pinned ?? volume)
     : placeholderIn(place.scratch);
@@ -98,12 +103,12 @@ export async function backUp(operation: BackupOperation, place: BackupPlace, tag
     ...skipped.map((name) => excludeOption(join(volume, name))),
     ...(operation.hasNewInodes === true ? ['--ignore-inode'] : []),
     ...(replaces === undefined ? [] : [`--tag=${REPLACES_TAG}${replaces.snapshot}`]),
-    ...(tag === '' ? [] : [`--tag=${tag}`]),
+    ...(beside === undefined ? [] : [`--tag=${OVERLAY_TAG}${beside.base}`]),
   ];
   const described = {
     sample,
     flushedAt,
-    ...(omitted.length > 0 && { omitted, bytes }),
+    ...(omitted.length > 0 && { omitted }),
     ...(sweeper && { sweptTo: sweeper.position }),
   };
   // It covers what restic would read: every file of a small volume, and only metadata of a large one.
@@ -149,20 +154,23 @@ export async function backUp(operation: BackupOperation, place: BackupPlace, tag
   const foundMeanwhile = await checking;
   if (foundMeanwhile !== undefined)
     return { ...foundMeanwhile, discard: [textAt(run.summary, 'snapshot_id') ?? []].flat() };
+  if (result.kind !== 'BackedUp') return result;
   // An upload of nothing is not enough: the volume may have returned to an earlier state.
   const last = kept ?? snapshot;
-  const mayBeSame = result.kind === 'BackedUp' && last !== undefined && result.bytesUploaded === 0;
-  return result.kind === 'BackedUp'
-    ? {
-        ...result,
-        ...described,
-        // A write during the copy may have changed no timestamp.
-        ...(digest !== undefined && digest === digestNow() && { digest }),
-        bytesUploaded: result.bytesUploaded + uploaded,
-        ...(sqlite && { sqlite }),
-        ...(mayBeSame && (await haveSameTree(restic, [last, result.snapshot])) && { isUnchanged: true }),
-      }
-    : result;
+  const mayBeSame = last !== undefined && result.bytesUploaded === 0;
+  // If files were deleted after the survey, this must not pass for the last copy that has them.
+  const files = unstored.files + (numberAt(run.summary, 'total_files_processed') ?? sample.files);
+  return {
+    ...result,
+    ...described,
+    sample: { ...sample, files: Math.min(sample.files, files) },
+    bytes: result.bytes + unstored.bytes,
+    // A write during the copy may have changed no timestamp.
+    ...(digest !== undefined && digest === digestNow() && { digest }),
+    bytesUploaded: result.bytesUploaded + uploaded,
+    ...(sqlite && { sqlite }),
+    ...(mayBeSame && (await haveSameTree(restic, [last, result.snapshot])) && { isUnchanged: true }),
+  };
 }
 
 interface Saved {
@@ -270,7 +278,7 @@ export async function rootOf({ volume, onWarning }: BackupPlace) {
   return { uid, gid, mode: mode & 0o7777, attributes };
 }
 
-function surveyOrFailure(root: string, operation: BackupOperation, maxPathBytes: number) {
+function surveyOrFailure(root: string, operation: Copy, maxPathBytes: number) {
   try {
     const source = asSource(root, operation.exclude);
     const paths = operation.busy?.last?.overlay.paths ?? [];
@@ -282,11 +290,12 @@ function surveyOrFailure(root: string, operation: BackupOperation, maxPathBytes:
   }
 }
 
-/** The size and the sample cover the omitted folders too. */
-function survey(volume: Volume, { parent, busy }: BackupOperation, omitted: readonly string[]) {
+/** The size and the sample cover the omitted folders and databases too. */
+function survey(volume: Volume, { parent, busy, beside }: Copy, omitted: readonly string[]) {
   const { rereadSince = Number.POSITIVE_INFINITY, sweep } = parent ?? {};
   const found = {
     bytes: 0,
+    unstored: { files: 0, bytes: 0 },
     sampler: new FileSampler(),
     recent: new Set<string>(),
     sweeper: sweep && new Sweeper(sweep),
@@ -296,10 +305,12 @@ function survey(volume: Volume, { parent, busy }: BackupOperation, omitted: read
   const root = statSync(volume.root);
   const hash = createHash('sha256').update(metadataOf(root) + omitted.join('\0'));
   for (const { path, stats } of walk(volume)) {
-    const isStored = found.folders?.add({ path, stats }) !== true;
+    const isOfDatabase = beside !== undefined && isWithin(path.toString('utf8', 1), beside.paths);
+    const isStored = found.folders?.add({ path, stats }) !== true && !isOfDatabase;
     if (isStored) hash.update(path).update(metadataOf(stats));
     if (!stats.isFile()) continue;
     if (isStored) found.sweeper?.add(path, found.bytes, stats.size);
+    else found.unstored = { files: found.unstored.files + 1, bytes: found.unstored.bytes + stats.size };
     found.bytes += stats.size;
     found.sampler.add(path, stats);
     if (!isStored) continue;

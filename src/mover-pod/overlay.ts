@@ -76,9 +76,10 @@ async function saveFolders(operation: OverlayOperation, place: BackupPlace): Pro
 }
 
 /** Only a file with another size or mtime may differ from the base, because a refresh would miss any other. */
-function saveOtherFiles({ base, omitted, ...common }: OverlayOperation, place: BackupPlace) {
+function saveOtherFiles({ base, paths, omitted, ...common }: OverlayOperation, place: BackupPlace) {
   const since = { parent: { snapshot: base, rereadSince: Infinity }, hasNewInodes: true };
-  return backUp({ ...common, ...since, kind: 'Backup', exclude: omitted }, place, OVERLAY_TAG + base);
+  const exclude = omitted?.filter((path) => !paths.includes(path));
+  return backUp({ ...common, ...since, kind: 'Backup', exclude, beside: { base, paths } }, place);
 }
 
 export async function saveOverlay(operation: OverlayOperation, place: BackupPlace): Promise<MoverResult> {

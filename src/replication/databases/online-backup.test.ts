@@ -188,7 +188,12 @@ test('the files of a container with another subPath are copied again after the l
       otherFiles: { snapshot: '3'.repeat(64), omitted: ['sub/db'] },
     },
   });
-  expect(tasks[2]).toMatchObject({ base: '1'.repeat(64), omitted: ['sub/db'], during: [] });
+  expect(tasks[2]).toMatchObject({
+    base: '1'.repeat(64),
+    paths: ['sub/db'],
+    omitted: ['sub/db'],
+    during: [],
+  });
 });
 
 test('the files beside a SQLite WAL that was read after them are copied again', async () => {

@@ -326,7 +326,7 @@ export class OnlineBackups {
         .flatMap((place) => (place.claim === claim ? place.path : []))
         .flatMap((path) => (online === 'Sqlite' ? SQLITE_SUFFIXES.map((suffix) => path + suffix) : path)),
     );
-    return omitted.includes('') ? [] : [[claim, { overlay: { base, paths: [], files: {}, omitted } }]];
+    return omitted.includes('') ? [] : [[claim, { overlay: { base, paths: omitted, files: {}, omitted } }]];
   }
 
   #wholeParts(claims: readonly string[]): ReadonlyMap<string, OnlinePart> {

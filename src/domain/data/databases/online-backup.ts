@@ -4,7 +4,7 @@ import type { DatabaseProfile } from '../../../api/v1alpha1/dr-scenario-database
 import { minutes, rpoOf } from '../../base/time.ts';
 import { volumePath } from '../../objects/point-format/copy-records.ts';
 import type { ResticCopy } from '../../objects/point-format/point.ts';
-import type { OverlayOperation } from '../mover/task.ts';
+import type { MoverResult, OverlayOperation } from '../mover/task.ts';
 import { builtIn } from './profiles.ts';
 import { type Candidate, mountAt } from './recognise.ts';
 
@@ -88,14 +88,14 @@ export interface OverlayRequest extends Pick<OverlayOperation, 'paths' | 'files'
 /** The result never counts as unchanged, or a pre-filled volume would keep the log of an earlier copy. */
 export function withOverlay(
   { base: { sameAs: _sameAs, ...base }, paths, files, omitted }: OverlayRequest,
-  { snapshot, bytes, bytesUploaded }: Pick<ResticCopy, 'snapshot' | 'bytes' | 'bytesUploaded'>,
+  { snapshot, bytes, bytesUploaded, sample }: Extract<MoverResult, { kind: 'BackedUp' }>,
   millis: number,
 ): ResticCopy {
   return {
     ...base,
     ...(omitted === undefined
       ? { overlay: { snapshot, paths: [...paths, ...Object.keys(files)] }, bytes: base.bytes + bytes }
-      : { otherFiles: { snapshot, omitted } }),
+      : { otherFiles: { snapshot, omitted }, ...(sample && { sample, bytes }) }),
     bytesUploaded: base.bytesUploaded + bytesUploaded,
     ...(base.millis !== undefined && { millis: base.millis + millis }),
   };

@@ -1,0 +1,62 @@
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { instant } from '../domain/base/time.ts';
+import { withOverlay } from '../domain/data/databases/online-backup.ts';
+import { describeDestruction } from '../domain/data/points/volume-destruction.ts';
+import type { ResticCopy } from '../domain/objects/point-format/point.ts';
+import { type BackupPlace, backUp } from './backup.ts';
+import { walk } from './files.ts';
+import { saveOverlay } from './overlay.ts';
+import type { Restic, ResticRun } from './restic.ts';
+
+const COMMON = { point: 'p', owner: 'u', endedHosts: [] };
+
+/** A volume with a database, 20 uploads and an excluded cache. It is copied before and after `change`. */
+async function copiedAround(change: (volume: string) => void) {
+  const scratch = mkdtempSync(join(tmpdir(), 'antipode-overlay-'));
+  onTestFinished(() => rmSync(scratch, { recursive: true }));
+  const volume = join(scratch, 'volume');
+  for (const [folder, count] of Object.entries({ db: 1, uploads: 20, cache: 20 })) {
+    mkdirSync(join(volume, folder), { recursive: true });
+    for (let index = 0; index < count; index += 1)
+      writeFileSync(join(volume, folder, String(index)), 'x'.repeat(folder === 'db' ? 10 : 1000));
+  }
+  let excluded: readonly string[] = [];
+  const restic: Restic = async (args) => {
+    excluded = ['db', 'uploads', 'cache'].filter((name) => args.includes(`--exclude=${volume}/${name}`));
+    const files = [...walk({ root: volume, skipped: excluded })].filter(({ stats }) => stats.isFile());
+    const bytes = files.reduce((sum, { stats }) => sum + stats.size, 0);
+    const summary = { snapshot_id: 'a', total_files_processed: files.length, total_bytes_processed: bytes };
+    return { code: 0, summary, fileErrors: [] } as unknown as ResticRun;
+  };
+  const place = { volume, scratch, restic, onWarning: () => undefined } as unknown as BackupPlace;
+  const base = (await backUp(
+    { ...COMMON, kind: 'Backup', exclude: ['cache'] },
+    place,
+  )) as object as ResticCopy;
+  change(volume);
+  const part = { paths: ['db'], files: {}, omitted: ['db', 'cache'] };
+  const result = await saveOverlay({ ...COMMON, ...part, kind: 'BackupOverlay', base: 'a' }, place);
+  if (result.kind !== 'BackedUp') throw new Error(JSON.stringify(result));
+  return { base, copy: withOverlay({ ...part, base }, result, 0), excluded };
+}
+
+function contentOf({ sample, bytes }: ResticCopy) {
+  if (sample === undefined) throw new Error('the copy has no sample');
+  return { sample, bytes, at: instant(0) };
+}
+
+test('a point shows the loss of files that were deleted while the database beside them was copied', async () => {
+  const { base, copy } = await copiedAround((volume) => rmSync(join(volume, 'uploads'), { recursive: true }));
+
+  expect(describeDestruction(contentOf(base), contentOf(copy))).toContain('to 1 file');
+});
+
+test('the size and the sample cover the database, which the last snapshot omits', async () => {
+  const { base, copy, excluded } = await copiedAround(() => undefined);
+
+  expect(contentOf(copy)).toEqual(contentOf(base));
+  expect(excluded).toEqual(['db', 'cache']);
+});
