@@ -14,7 +14,6 @@ import {
   type MoverResult,
   type OverlayOperation,
   type SqliteFiles,
-  type SqliteOutcome,
 } from '../domain/data/mover/task.ts';
 import { BusyFolders, BYTES_PER_FILE } from './busy-folders.ts';
 import { findMissingPacks } from './check.ts';
@@ -141,14 +140,10 @@ export async function backUp(operation: Copy, place: BackupPlace): Promise<BaseR
       cwd,
       progress: { bytesTotal: bytes },
     });
-  const {
-    run,
-    replaced = [],
-    uploaded = 0,
-    sqlite,
-  }: Saved = operation.sqlite === undefined
-    ? { run: await save(parent) }
-    : await saveWithSqlite(operation.sqlite, { save, parent, isSmall }, place);
+  const { run, replaced, uploaded, sqlite } =
+    operation.sqlite === undefined
+      ? { run: await save(parent), replaced: [], uploaded: 0, sqlite: undefined }
+      : await saveWithSqlite(operation.sqlite, { save, parent, isSmall }, place);
   const temporary = parent === undefined || parent === operation.parent?.snapshot ? [] : [parent];
   const result = await resultOf(run, place, parent === undefined, [...temporary, ...replaced]);
   const foundMeanwhile = await checking;
@@ -173,21 +168,14 @@ export async function backUp(operation: Copy, place: BackupPlace): Promise<BaseR
   };
 }
 
-interface Saved {
-  readonly run: ResticRun;
-  /** The snapshots of earlier attempts, and the bytes that those uploaded. */
-  readonly replaced?: readonly string[];
-  readonly uploaded?: number;
-  readonly sqlite?: SqliteOutcome;
-}
-
 interface FirstAttempt {
   readonly save: (parent: string | undefined) => Promise<ResticRun>;
   readonly parent: string | undefined;
   readonly isSmall: boolean;
 }
 
-async function saveWithSqlite(files: SqliteFiles, first: FirstAttempt, place: BackupPlace): Promise<Saved> {
+/** @returns also the snapshots of earlier attempts, and the bytes that those uploaded */
+async function saveWithSqlite(files: SqliteFiles, first: FirstAttempt, place: BackupPlace) {
   const replaced = new Set<string>();
   let [parent, uploaded] = [first.parent, 0];
   const reread = async (paths: readonly string[], { summary }: ResticRun): Promise<void> => {
@@ -341,17 +329,13 @@ export async function parentWithout(
     return (await restic(['cat', 'snapshot', parent, '--no-lock'])).code === EXIT.ok ? parent : undefined;
   const file = join(scratch, 'reread');
   writeFileSync(file, [...patterns, ...swept].join('\n'), 'latin1');
-  return rewritten(restic, parent, file);
-}
-
-async function rewritten(restic: Restic, parent: string, patternFile: string): Promise<string | undefined> {
   let saved: string | undefined;
   let wasFound = false;
   const onLine = (line: string): void => {
     wasFound ||= line.startsWith(`snapshot ${parent.slice(0, 8)}`);
     saved ??= /^saved new snapshot ([0-9a-f]+)/.exec(line)?.[1];
   };
-  const { code } = await restic(['rewrite', parent, `--exclude-file=${patternFile}`], { onLine });
+  const { code } = await restic(['rewrite', parent, `--exclude-file=${file}`], { onLine });
   if (code !== EXIT.ok || !wasFound) return undefined;
   if (saved === undefined) return parent;
   // restic prints only the beginning of the ID.

@@ -37,7 +37,7 @@ export async function tryDownload(
   const trial = { paths: new Set<string>(), room: Math.min(MAX_BYTES, scratchBytes / 8), isPartial: false };
   const present = isTiny === true ? allFilesWithin(volume, trial.room) : undefined;
   if (present !== undefined) {
-    const run = await restoreInScratch(snapshot, { paths: present, filters: [] }, place);
+    const run = await restoreInScratch(snapshot, present, 'Everything', place);
     // Only the listing below tells an unreadable folder from a file that scratch space refuses.
     if (run.code === EXIT.ok) return undefined;
     if (!wasRead(run)) return failureOf(run);
@@ -61,7 +61,9 @@ export async function tryDownload(
     trial.isPartial = true;
   }
   const missing = trial.isPartial && needsAllPacks === true ? await findMissingPacks(restic) : undefined;
-  return missing ?? (trial.paths.size === 0 ? undefined : download(snapshot, [...trial.paths], place));
+  if (missing !== undefined || trial.paths.size === 0) return missing;
+  const run = await restoreInScratch(snapshot, [...trial.paths], 'Paths', place);
+  return run.code === EXIT.ok || wasRead(run) ? undefined : failureOf(run);
 }
 
 /** @returns undefined if there are too many, or they are too large */
@@ -89,23 +91,14 @@ function differingFile(node: unknown, volume: string): { path: string; bytes: nu
     : { path, bytes: Math.max(size, present?.size ?? 0) };
 }
 
-async function download(
-  snapshot: string,
-  paths: readonly string[],
-  place: TrialPlace,
-): Promise<MoverFailure | undefined> {
-  const filters = paths.map((path) => `--include=${literalPattern(path)}`);
-  const run = await restoreInScratch(snapshot, { paths, filters }, place);
-  return run.code === EXIT.ok || wasRead(run) ? undefined : failureOf(run);
-}
-
 /** Scratch space may refuse owners and names that the volume accepts. */
 const wasRead = (run: ResticRun): boolean =>
   run.summary !== undefined && run.damage === undefined && run.stopped === undefined;
 
 async function restoreInScratch(
   snapshot: string,
-  { paths, filters }: Readonly<Record<'paths' | 'filters', readonly string[]>>,
+  paths: readonly string[],
+  restored: 'Paths' | 'Everything',
   { restic, volume, scratch }: TrialPlace,
 ): Promise<ResticRun> {
   const target = mkdtempSync(join(scratch, 'trial'));
@@ -116,6 +109,7 @@ async function restoreInScratch(
       copyFileSync(join(volume, path), join(target, path));
     });
   const args = ['restore', snapshot, `--target=${target}`, '--exclude-xattr=*', '--no-lock', '--json'];
+  const filters = restored === 'Paths' ? paths.map((path) => `--include=${literalPattern(path)}`) : [];
   const run = await confirmingDamage(() => restic([...args, ...filters], { progress: {} }));
   ifAccessible(() => rmSync(target, { recursive: true }));
   return run;
