@@ -133,7 +133,7 @@ export const attemptedPlacement = placement
     earlier: true,
   })
   .extend({
-    fromStore: flag.describe('Only the store records this move. No region has confirmed that it completed.'),
+    fromStore: flag.describe('Only the store or its workloads show this move. It may not have completed.'),
   })
   .describe(
     'Internal: the target of a failover that started workloads but did not move the application. Kept until another move or `kubectl dr open` decides.',

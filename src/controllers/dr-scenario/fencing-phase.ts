@@ -45,11 +45,10 @@ export async function reconcileFencing(
   const standing = confirmedStanding(gathered, context.owners.standingOf(key));
   // If its successor is deleted, it starts again by reading the fences.
   if (standing?.state === 'TakenOver') fencing.cancel(key);
-  const { records, unverified } = recorded ?? {};
   const own =
     standing?.state === 'TakenOver'
       ? undefined
-      : fencingRequestOf(gathered, records, inheritsFences(gathered, standing), unverified);
+      : fencingRequestOf(gathered, recorded?.records, inheritsFences(gathered, standing));
   const orderRequest = orderRequestOf(gathered, own, fencing.resultOf(key));
   const orders = standingOrders.start(key, orderRequest);
   const request = own && { ...own, answer: orders?.result };

@@ -6,10 +6,13 @@
  *   relabel the objects ─► write the own fence ─► wait until it is enforced ─► remove the old one
  */
 import { isDeepStrictEqual } from 'node:util';
+import { mainOwnerOf } from '../../../api/object.ts';
 import { scenarioLabel } from '../../../api/ownership.ts';
 import type { Placement } from '../../../api/v1alpha1/placement.ts';
-import { isOpenIn, mayReplace } from '../../../domain/executions/fencing/epochs.ts';
+import { uniqueBy } from '../../../domain/base/alike.ts';
+import { isOpenIn, mayReplace, sidesOf } from '../../../domain/executions/fencing/epochs.ts';
 import { newestOf } from '../../../domain/executions/fencing/placement.ts';
+import { moveBehind, restorerOf } from '../../../domain/executions/fencing/recorded-moves.ts';
 import { inheritedPlacement, obstacleOf, sideIn } from '../../../domain/executions/ownership/fences.ts';
 import { nameFor } from '../../../domain/executions/ownership/owners.ts';
 import type { NotOwner } from '../../../domain/records/scenario/ownership-states.ts';
@@ -24,6 +27,7 @@ import {
   localHost,
 } from '../../../recovery/gitops/deployer-hosts.ts';
 import { inheritSuspensions } from '../../../recovery/gitops/suspend.ts';
+import { ownerChainOf } from '../../../replication/restore/decide-in-target.ts';
 import { sharedClient } from '../../../system/kube/confined-cluster.ts';
 import { keyText } from '../../../system/kube/controller/reconciler.ts';
 import { outcomeOf } from '../../../system/request-outcome.ts';
@@ -68,7 +72,37 @@ export async function inheritFences(run: Run, signal: AbortSignal): Promise<Othe
     );
   const obstacles = remaining.flatMap((fence) => describeObstacle(fence, run, problem) ?? []);
   const obstacle = obstacles.find(({ state }) => state === 'RunsElsewhere') ?? obstacles[0];
-  return remaining.length === 0 ? undefined : { obstacle, isPending, problem };
+  if (isPending || (obstacle ?? problem) !== undefined) return { obstacle, isPending, problem };
+  const copy = await outcomeOf(findCopy(run, signal), signal);
+  if (copy.kind === 'done') return { problem, copy: copy.value };
+  deps.log.warn(
+    { scenario: keyText(request.scenario), problem: copy.error.message },
+    'cannot check for a second copy',
+  );
+  return undefined;
+}
+
+/**
+ * A move without a fence or a usable record shows only in the workloads that it has restored. Those of a deleted scenario
+ * are inherited once an administrator has chosen a region, or they would not be replicated back. @throws KubeError
+ */
+async function findCopy(run: Run, signal: AbortSignal): Promise<OtherFences['copy']> {
+  const { request, observations, deps } = run;
+  const [own, [, side]] = [scenarioLabel(request.scenario), sidesOf(request.spec)];
+  const { place } = observations.get(side.region) ?? {};
+  const { execution, closedAt, reversed } = ownPlacement(run) ?? {};
+  if (place === undefined || (execution ?? closedAt ?? reversed) !== undefined) return undefined;
+  const pods = uniqueBy(await livePods(place.cluster, side, signal), (pod) => mainOwnerOf(pod)?.uid ?? pod);
+  const chains = await Promise.all(
+    pods.map(async (pod) => [pod, ...(await ownerChainOf(place.cluster, pod, signal))]),
+  );
+  const byRestorer = Map.groupBy(chains, (chain) => chain.map(restorerOf).find(Boolean) ?? '');
+  // An add-on, which another application's move has restored, may run in both regions.
+  const mayInherit = request.inheritsFences && (request.role === 'Application' || request.requestedRegion);
+  const orphans = [...byRestorer.keys()].filter((label) => label && mayInherit && !deps.holderOf(label));
+  if (request.requestedRegion) for (const label of orphans) await inheritObjects(place, label, side, signal);
+  const objects = [own, ...orphans].flatMap((label) => byRestorer.get(label) ?? []).flat();
+  return moveBehind(objects, request.spec, request.inheritedEpoch);
 }
 
 /** @returns the newest first. @throws KubeError, DeadlineExceededError */

@@ -9,15 +9,20 @@ import { recordingLog } from '../../../../test/support/kube/recording-log.ts';
 import { manualClock } from '../../../../test/support/manual-clock.ts';
 import { memoryCluster } from '../../../../test/support/memory-cluster.ts';
 import { reversedStatus } from '../../../../test/support/moves.ts';
-import { anObject } from '../../../../test/support/objects.ts';
+import { anObject, controlledBy } from '../../../../test/support/objects.ts';
 import type { MoveRecord, RecordedMove } from '../../../api/move-record.ts';
+import { SCENARIO_LABEL, SOURCE_UID_ANNOTATION, scenarioOf } from '../../../api/ownership.ts';
+import { FENCE_EXEMPT_LABEL } from '../../../api/v1alpha1/dr-scenario-replicators.ts';
+import { STANDBY_ANNOTATION } from '../../../domain/data/standby/annotation.ts';
 import { readFence } from '../../../recovery/fencing/fence.ts';
+import type { Cluster } from '../../../system/kube/cluster.ts';
 import { createSlots } from '../../../system/runtime/slots.ts';
 import { platformReads } from '../../shared-controllers.ts';
+import { inheritFences } from './inherit-fences.ts';
 import { locate } from './locate.ts';
 import type { FencingDeps } from './read-fences.ts';
 import { reconcileFences } from './reconcile-fences.ts';
-import { fencingRequestOf } from './request.ts';
+import { type FencingRequest, fencingRequestOf } from './request.ts';
 
 const moved = {
   epoch: 3,
@@ -114,23 +119,16 @@ const { signal } = new AbortController();
 const { epoch, startedAt, active, left } = reversedStatus('eu-west', 'eu-north').placement;
 const attempt = { epoch, startedAt, active, left, execution: 'go' };
 
-test.each([
-  ['learns of a failover whose Pods still run', true, attempt],
-  ['ignores a failover whose Pods were removed', false, undefined],
-])('the successor of a deleted scenario %s', async (_, hasPods, expected) => {
-  const north = memoryCluster('eu-north', { '': ['Pod'] });
-  if (hasPods) north.put(anObject('Pod', 'shop/web'));
-  const request = fencingRequestOf(aScenarioInputs(), [], true);
-  assert(request);
-  const place = { cluster: north.cluster, scenario: request.scenario };
-  const observe = async () =>
-    new Map([['eu-north', { place, fence: await readFence(place, signal), denied: undefined, lacks: [] }]]);
+function depsFor(cluster: Cluster): FencingDeps {
   const unused = vi.fn<() => never>();
-  const deps: FencingDeps = {
+  return {
     objective: memoryCluster('objective', {}).cluster,
-    clusters: { region: () => ({ kind: 'available', cluster: north.cluster }) },
+    clusters: { region: () => ({ kind: 'available', cluster }) },
     fencesIn: async () => new Set<string>(),
-    holderOf: () => undefined,
+    holderOf: (label) =>
+      label === 'dr.living'
+        ? { namespace: 'dr', name: 'living', resources: undefined, successor: undefined, hasGivenWay: false }
+        : undefined,
     returned: undefined,
     isGroupBusy: () => false,
     surveys: createSlots(),
@@ -144,6 +142,20 @@ test.each([
     points: unused,
     store: unused,
   };
+}
+
+test.each([
+  ['learns of a failover whose Pods still run', true, attempt],
+  ['ignores a failover whose Pods were removed', false, undefined],
+])('the successor of a deleted scenario %s', async (_, hasPods, expected) => {
+  const north = memoryCluster('eu-north', { '': ['Pod'] });
+  if (hasPods) north.put(anObject('Pod', 'shop/web'));
+  const request = fencingRequestOf(aScenarioInputs(), [], true);
+  assert(request);
+  const place = { cluster: north.cluster, scenario: request.scenario };
+  const observe = async () =>
+    new Map([['eu-north', { place, fence: await readFence(place, signal), denied: undefined, lacks: [] }]]);
+  const deps = depsFor(north.cluster);
 
   await reconcileFences({ ...request, attemptToLeave: attempt }, undefined, deps, signal);
   expect(await readFence(place, signal)).toMatchObject({ state: 'Moving', active });
@@ -155,35 +167,74 @@ test.each([
   expect([placement, whereabouts.attempted]).toEqual([undefined, expected]);
 });
 
-test.each([
-  ['raises doubt if the target runs its deployment', 'uid', true],
-  ['is ignored otherwise', 'forged', undefined],
-])('a move record without a valid signature %s', async (_, namespaceUid, fromStore) => {
-  const north = memoryCluster('eu-north', { '': ['Pod', 'Namespace'] });
-  north.put(anObject('Namespace', 'shop', { metadata: { uid: 'uid' } }), anObject('Pod', 'shop/web'));
-  const request = fencingRequestOf(aScenarioInputs(), []);
-  assert(request);
-  const { scenario } = request;
-  const unverified = [
-    { version: 1, scenario, epoch, move: { ...attempt, outcome: 'Complete', namespaceUid } },
-  ] as const;
-  const observed = {
-    place: { cluster: north.cluster, scenario },
-    fence: undefined,
-    denied: undefined,
-    lacks: [],
-  };
+interface Running {
+  readonly label?: string;
+  readonly annotations?: Record<string, string>;
+  readonly podLabels?: Record<string, string>;
+  readonly request?: Partial<FencingRequest>;
+}
 
-  const { placement, whereabouts } = await locate(
-    {
-      request: { ...request, unverified },
-      before: undefined,
-      observations: new Map([['eu-north', observed]]),
-      clock: manualClock(),
-    },
-    signal,
-  );
+/** The recovery region runs a StatefulSet, and has no fence. The store has no usable record. */
+async function locateBeside({
+  label,
+  annotations = { [SOURCE_UID_ANNOTATION]: 'in-west' },
+  podLabels = {},
+  ...given
+}: Running) {
+  const north = memoryCluster('eu-north', { '': ['Pod'], apps: ['StatefulSet'] });
+  const labels = label === undefined ? {} : { [SCENARIO_LABEL]: label };
+  const set = anObject('StatefulSet', 'shop/web', {
+    metadata: { uid: 'set', creationTimestamp: startedAt, labels, annotations },
+  });
+  north.put(set, anObject('Pod', 'shop/web-0', { metadata: { ...controlledBy(set), labels: podLabels } }));
+  const base = fencingRequestOf(aScenarioInputs(), [], true);
+  assert(base);
+  const request: FencingRequest = { ...base, role: 'Application', ...given.request };
+  const place = { cluster: north.cluster, scenario: request.scenario };
+  const observations = new Map([['eu-north', { place, fence: undefined, denied: undefined, lacks: [] }]]);
+  const context = { request, before: undefined, observations };
+  const others = await inheritFences({ ...context, deps: depsFor(north.cluster) }, signal);
+  const located = await locate({ ...context, clock: manualClock(), copy: others?.copy }, signal);
+  return { ...located, owners: north.all({ group: 'apps', kind: 'StatefulSet' }).map(scenarioOf) };
+}
 
-  expect([placement, whereabouts.inheritedEpoch]).toEqual([undefined, undefined]);
-  expect(whereabouts.attempted?.fromStore).toBe(fromStore);
+test.for<[string, Running]>([
+  ['a deleted scenario with another name has restored', { label: 'team.shop' }],
+  [
+    'the scenario has restored, even before its first capture',
+    { label: 'dr.shop', request: { role: undefined } },
+  ],
+])('a running workload that %s raises doubt, and keeps its label', async ([, running]) => {
+  const { placement, whereabouts, owners } = await locateBeside(running);
+
+  expect([placement, owners]).toEqual([undefined, [running.label]]);
+  expect(whereabouts.attempted).toMatchObject({
+    fromStore: true,
+    startedAt,
+    active: { region: 'eu-north', members: expect.arrayContaining(['StatefulSet/shop/web']) },
+    left: { region: 'eu-west' },
+  });
+});
+
+test.for<[string, Running]>([
+  ["the region's own workload", {}],
+  ['a workload of another scenario that exists', { label: 'dr.living' }],
+  [
+    'a warm standby',
+    { label: 'dr.shop', annotations: { [SOURCE_UID_ANNOTATION]: 'in-west', [STANDBY_ANNOTATION]: '[]' } },
+  ],
+  ['what a replicator has created', { label: 'dr.shop', annotations: {} }],
+  ['a replica that is exempt from fences', { label: 'dr.shop', podLabels: { [FENCE_EXEMPT_LABEL]: 'true' } }],
+  ['an add-on that came with another application', { label: 'team.shop', request: { role: 'Portable' } }],
+  ['what may yet turn out to be an add-on', { label: 'team.shop', request: { role: undefined } }],
+  ['the neighbour of a scenario with a selector', { label: 'team.shop', request: { inheritsFences: false } }],
+  ['a move that an early release recorded', { label: 'dr.shop', request: { activeRegion: 'eu-north' } }],
+])('%s is no second copy', async ([, running]) => {
+  expect((await locateBeside(running)).whereabouts.attempted).toBeUndefined();
+});
+
+test("a deleted scenario's workloads are inherited once an administrator has chosen a region", async () => {
+  const { owners } = await locateBeside({ label: 'team.shop', request: { requestedRegion: 'eu-north@6' } });
+
+  expect(owners).toEqual(['dr.shop']);
 });

@@ -1,4 +1,4 @@
-/** Determines where the application runs from the status, the fences and the store, and whether that is certain. */
+/** Determines where the application runs from the status, fences, store and workloads, and whether that is certain. */
 import type { RecordedMove } from '../../../api/move-record.ts';
 import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { AttemptedPlacement, Placement } from '../../../api/v1alpha1/placement.ts';
@@ -10,7 +10,7 @@ import { FENCE_READ_TIMEOUT, runsAfter } from '../../../recovery/fencing/fence.t
 import { livePods } from '../../../recovery/fencing/stop-pods.ts';
 import { answerWithin } from '../../optional-read.ts';
 import { isOwnPlacement, type LocateContext, newestPlacement } from './read-fences.ts';
-import type { Whereabouts } from './request.ts';
+import type { OtherFences, Whereabouts } from './request.ts';
 
 type Learned = Pick<Whereabouts, 'attempted' | 'inheritedEpoch'> & {
   readonly placement: Placement | undefined;
@@ -18,7 +18,7 @@ type Learned = Pick<Whereabouts, 'attempted' | 'inheritedEpoch'> & {
 };
 
 export async function locate(
-  context: LocateContext,
+  context: LocateContext & Pick<OtherFences, 'copy'>,
   signal: AbortSignal,
 ): Promise<{ readonly placement: Placement | undefined; readonly whereabouts: Whereabouts }> {
   const { request, before, observations, clock } = context;
@@ -29,10 +29,10 @@ export async function locate(
     (request.startsInRecovery === true ? initialPlacement(request.spec, toRfc3339(clock.now())) : undefined);
   // The store comes first, because it also records how a move ended.
   const isUnexplained = request.recorded !== undefined && (learned.attempted ?? hasUnchecked) === undefined;
-  const attempted = isUnexplained
-    ? ((await unverifiedAttempt(context, placement, signal)) ??
-      (await attemptInFences(context, placement, signal)))
-    : undefined;
+  const isKnown =
+    (placement ?? request.targetPlacement) || request.activeRegion === request.spec.recovery.region;
+  const copy = isKnown ? undefined : context.copy;
+  const attempted = isUnexplained ? ((await attemptInFences(context, placement, signal)) ?? copy) : undefined;
   // Only this operator moves the application, unless it was stopped or cut off.
   const wasCertain = before !== undefined && before.whereabouts?.doubt === undefined && observations.size > 0;
   const message = wasCertain ? undefined : whyUncertain(context, placement);
@@ -101,24 +101,6 @@ async function learnFromStore(
     }
   }
   return { placement, inheritedEpoch };
-}
-
-/** A record that may be forged is never adopted, and raises doubt only if its target is seen to run that deployment. */
-async function unverifiedAttempt(
-  context: LocateContext,
-  placement: Placement | undefined,
-  signal: AbortSignal,
-): Promise<Whereabouts['attempted']> {
-  const { request } = context;
-  const current = placement?.active.region ?? request.spec.source.region;
-  for (const { move } of request.unverified ?? []) {
-    if (move === undefined || move.epoch <= (placement?.epoch ?? 0)) continue;
-    const { epoch, startedAt, active, left } = move;
-    if (active.region === current || !isOwnPlacement(request, move)) continue;
-    if ((await observeTarget(context, move, signal))?.runsIt === true)
-      return { epoch, startedAt, active, left, fromStore: true };
-  }
-  return undefined;
 }
 
 async function observeTarget(

@@ -139,13 +139,13 @@ export async function planStandbyFence(
   signal: AbortSignal,
 ): Promise<Placement | undefined> {
   const { request, deps, placement, uncheckedSince } = run;
-  const { scenario, spec, inheritedEpoch, isProvided } = request;
+  const { scenario, spec, inheritedEpoch, role } = request;
   const manifest = await deps.points(spec, scenario).manifest(point, signal);
   if (manifest?.sourceRegion !== spec.source.region) return placement;
   const mayWait =
     uncheckedSince !== undefined && between(uncheckedSince, deps.clock.tick()) < MAX_PREFLIGHT_WAIT;
   // The fence must not stop the recovery region's own add-on.
-  if (isProvided === true || (mayWait && mayHaveController(manifest))) return placement;
+  if (role === 'Provided' || (mayWait && mayHaveController(manifest))) return placement;
   const start = {
     epoch: nextEpoch([placement, { epoch: inheritedEpoch }]),
     startedAt: toRfc3339(deps.clock.now()),

@@ -76,9 +76,9 @@ async function observe(start: Omit<FencingContext, 'observations'>, signal: Abor
   const { request, before, deps } = start;
   const observations = new Map(await readFences(request, deps, signal));
   const others = await inheritFences({ ...start, observations }, signal);
-  const context = { request, before, observations, clock: deps.clock };
+  const context = { request, before, observations, clock: deps.clock, copy: others?.copy };
   const { placement, whereabouts } = await locate(context, signal);
-  const isUnchecked = request.point !== undefined && request.isChecked !== true;
+  const isUnchecked = request.point !== undefined && request.role === undefined;
   return {
     ...start,
     observations,

@@ -4,6 +4,7 @@ import type { OrderResult } from '../../../api/fence-agent.ts';
 import type { MoveRecord } from '../../../api/move-record.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { DivergenceStatus, FenceStatus } from '../../../api/v1alpha1/dr-scenario-fencing.ts';
+import type { PlatformStatus } from '../../../api/v1alpha1/dr-scenario-region.ts';
 import { type UncopiedData } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import {
   type AttemptedPlacement,
@@ -11,17 +12,15 @@ import {
   RUNS_IN_ANNOTATION,
 } from '../../../api/v1alpha1/placement.ts';
 import { fromRfc3339, type Instant, type Tick } from '../../../domain/base/time.ts';
-import { STARTS_IN_RECOVERY_LABEL } from '../../../domain/executions/fencing/epochs.ts';
+import { STARTS_IN_RECOVERY_LABEL, sidesOf } from '../../../domain/executions/fencing/epochs.ts';
 import { intendedPlacement, newestOf, placementAfter } from '../../../domain/executions/fencing/placement.ts';
 import { needsMembers } from '../../../domain/executions/fencing/pod-membership.ts';
 import { type Doubt, knownEpoch } from '../../../domain/executions/fencing/recorded-moves.ts';
 import { needsStandbyFence } from '../../../domain/executions/fencing/standby-fence.ts';
 import type { FencingState } from '../../../domain/executions/fencing/state.ts';
 import { asPlacement, attemptedAfter } from '../../../domain/executions/fencing/unfenced-regions.ts';
-import { namespaceMapper } from '../../../domain/objects/namespace-mapping.ts';
 import { fenceAccessProblem } from '../../../domain/records/access/spec.ts';
 import { moves } from '../../../domain/records/journal/plan-kind.ts';
-import { isProvided } from '../../../domain/records/scenario/facts.ts';
 import type { NotOwner } from '../../../domain/records/scenario/ownership-states.ts';
 import { effectiveSpec, oriented } from '../../../domain/records/scenario/reverse-replication.ts';
 import { selectsAll } from '../../../domain/records/scenario/selection.ts';
@@ -50,21 +49,20 @@ export interface FencingRequest {
   readonly targetPlacement: Placement | undefined;
   /** The unfinished failover of a scenario that is being deleted. */
   readonly attemptToLeave?: AttemptedPlacement | undefined;
+  /** An early release recorded a move only here. */
+  readonly activeRegion?: string | undefined;
   /** The active region that an administrator set by annotation. */
   readonly requestedRegion: string | undefined;
   /** The scenario is new, and its application was first deployed in the recovery region. */
   readonly startsInRecovery?: boolean;
   /** The executions that the status lists as having moved the application. */
   readonly movedBy?: readonly string[] | undefined;
-  /** Whether the preflight checks have looked for an add-on that the recovery region has for itself. */
-  readonly isChecked?: boolean;
-  readonly isProvided?: boolean;
+  /** What the preflight checks have found it to be. Undefined until they have run. */
+  readonly role?: PlatformStatus['addOn'] | 'Application';
   /** The newest recovery point of the active region. Set only if a fence needs its list of objects. */
   readonly point?: string | undefined;
   /** The records in the store that the status does not account for, newest first. Undefined until it has been read. */
   readonly recorded?: readonly MoveRecord[] | undefined;
-  /** Records without a valid signature, for example because a restore of etcd has removed their key. */
-  readonly unverified?: readonly MoveRecord[];
   /** A scenario that is older than a move, and does not know it, was restored from a backup or cut off. */
   readonly createdAt?: Instant | undefined;
   readonly inheritedEpoch?: number | undefined;
@@ -80,6 +78,8 @@ export interface OtherFences {
   /** One is being taken over. */
   readonly isPending?: boolean;
   readonly problem: string | undefined;
+  /** The move that the restored workloads in the recovery region suggest. */
+  readonly copy?: AttemptedPlacement | undefined;
 }
 
 export interface Whereabouts {
@@ -125,16 +125,14 @@ export function fencingRequestOf(
   inputs: ScenarioInputs,
   records: readonly MoveRecord[] | undefined,
   inheritsFences = false,
-  unverified: readonly MoveRecord[] = [],
 ): FencingRequest | undefined {
   const { parsed, executions } = inputs;
   const { metadata } = inputs.object;
   const spec = writtenSpecOf(inputs);
   if (spec === undefined || isMoving(inputs)) return undefined;
   const placement = placementAfter(parsed.status.placement, executions, metadata.uid);
-  const { namespaces } = spec.resources;
   const { retiredRegions = [] } = spec.failover;
-  const { attemptedPlacement, recoveryPoint } = parsed.status;
+  const { attemptedPlacement, recoveryPoint, platform, feasibility } = parsed.status;
   const activeRegion = placement?.active.region ?? parsed.status.activeRegion;
   const isReplicated = effectiveSpec(parsed.status)?.source.region === activeRegion;
   const needsObjects =
@@ -145,8 +143,7 @@ export function fencingRequestOf(
     ...[...(placement?.earlier ?? []), ...(placement?.left === undefined ? [] : [placement.left])].filter(
       ({ region }) => !retiredRegions.includes(region),
     ),
-    { region: spec.source.region, namespaces },
-    { region: spec.recovery.region, namespaces: namespaces.map(namespaceMapper(spec)) },
+    ...sidesOf(spec),
   ];
   const regions = [...new Set(sides.map(({ region }) => region))].toSorted().map((region) => {
     const side = {
@@ -166,12 +163,12 @@ export function fencingRequestOf(
   return {
     scenario: identityOf(inputs),
     recorded: records?.filter(isOpen).toSorted((a, b) => b.epoch - a.epoch),
-    unverified,
     createdAt: fromRfc3339(metadata.creationTimestamp ?? ''),
     spec,
     uncopiedData: parsed.status.uncopiedData,
     regions,
     placement,
+    activeRegion,
     targetPlacement: newestOf([
       ...own.map(intendedPlacement),
       attemptedPlacement && asPlacement(attemptedPlacement),
@@ -182,8 +179,9 @@ export function fencingRequestOf(
         ? undefined
         : attemptedAfter({ placement, attemptedPlacement }, executions, metadata.uid),
     inheritsFences,
-    isChecked: (parsed.status.platform?.shared ?? parsed.status.feasibility?.accepted) !== undefined,
-    isProvided: isProvided(parsed),
+    role:
+      platform?.addOn ??
+      ((platform?.shared ?? feasibility?.accepted) === undefined ? undefined : 'Application'),
     movedBy: parsed.status.movedBy,
     inheritedEpoch: parsed.status.inheritedEpoch,
     point: isReplicated && needsObjects ? recoveryPoint?.name : undefined,

@@ -4,7 +4,7 @@
  */
 
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
-import type { MovePlan, Placement } from '../../../api/v1alpha1/placement.ts';
+import type { MovePlan, Placement, Side } from '../../../api/v1alpha1/placement.ts';
 import { namespaceMapper } from '../../objects/namespace-mapping.ts';
 
 export const isOpenIn = ({ active }: Placement, region: string): boolean => active.region === region;
@@ -45,6 +45,12 @@ export const nextEpoch = (known: readonly ({ readonly epoch?: number | undefined
 export const isFenceAfterMove = (fence: Placement | undefined, move: Pick<MovePlan, 'epoch'>): boolean =>
   fence !== undefined && fence.epoch > placementEpoch(fence.state === 'Moving' ? 'back' : 'before', move);
 
+/** The scenario's namespaces in its source and in its recovery region. */
+export const sidesOf = (spec: DRScenarioSpec): [Side, Side] => [
+  { region: spec.source.region, namespaces: spec.resources.namespaces },
+  { region: spec.recovery.region, namespaces: spec.resources.namespaces.map(namespaceMapper(spec)) },
+];
+
 // The placement of an application that was first deployed in its recovery region. It has left no region, so nothing is
 // fenced, and its failback checks for conflicts as any first move does.
 
@@ -61,7 +67,7 @@ export const initialPlacement = (spec: DRScenarioSpec, startedAt: string): Place
   epoch: INITIAL_EPOCH,
   state: 'Whole',
   startedAt,
-  active: { region: spec.recovery.region, namespaces: spec.resources.namespaces.map(namespaceMapper(spec)) },
+  active: sidesOf(spec)[1],
   reversed: { home: spec.source.region, away: spec.recovery.region, strangers: [] },
 });
 

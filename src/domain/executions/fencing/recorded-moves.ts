@@ -4,10 +4,15 @@
  * bucket. It is adopted if its target region confirms it, and is otherwise at most a reason for doubt. Pure.
  */
 import type { MoveRecord, RecordedMove } from '../../../api/move-record.ts';
-import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
+import type { KubeObject } from '../../../api/object.ts';
+import { SOURCE_UID_ANNOTATION, scenarioOf } from '../../../api/ownership.ts';
+import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { Placement } from '../../../api/v1alpha1/placement.ts';
+import { isStandby } from '../../data/standby/annotation.ts';
 import { hasEnded } from '../../records/journal/ended.ts';
+import { nextEpoch, sidesOf } from './epochs.ts';
 import { type Executed, intendedPlacement, newestOf, placementAfter, placementBy } from './placement.ts';
+import { sideOf } from './pod-membership.ts';
 import { asPlacement, attemptedAfter } from './unfenced-regions.ts';
 
 /** The highest epoch that the objective cluster knows of. */
@@ -71,6 +76,19 @@ export function judgeMove(
   if (!target.runsIt) return isSameObject ? 'doubt' : 'dismiss';
   // The fence of an earlier scenario's move may have been removed in order to start again, or never been written.
   return isSameObject && outcome === 'Complete' ? 'adopt' : 'doubt';
+}
+
+/** The label of the scenario whose move has restored the object. A warm standby or a replicator is no sign of a move. */
+export const restorerOf = (object: KubeObject): string | undefined =>
+  object.metadata.annotations?.[SOURCE_UID_ANNOTATION] && !isStandby(object) ? scenarioOf(object) : undefined;
+
+/** The move that has left these Pods and their owners in the recovery region. Like a record, it is a reason for doubt. */
+export function moveBehind(objects: readonly KubeObject[], spec: DRScenarioSpec, after: number | undefined) {
+  const [left, { region, namespaces }] = sidesOf(spec);
+  const members = objects.map(({ kind, metadata }) => `${kind}/${metadata.namespace}/${metadata.name}`);
+  const [startedAt] = objects.flatMap(({ metadata }) => metadata.creationTimestamp ?? []).toSorted();
+  const [epoch, active] = [nextEpoch([{ epoch: after }]), sideOf(region, namespaces, members)];
+  return startedAt === undefined ? undefined : ({ epoch, startedAt, active, left, fromStore: true } as const);
 }
 
 /** Why the application may run elsewhere than the status says. */

@@ -4,9 +4,9 @@ import { isDeepStrictEqual } from 'node:util';
 import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import { MAX_EARLIER_REGIONS, type Placement } from '../../../api/v1alpha1/placement.ts';
 import { formatDuration, minutes } from '../../base/time.ts';
-import { namespaceMapper } from '../../objects/namespace-mapping.ts';
 import { isProvided } from '../../records/scenario/facts.ts';
 import { selectsAll } from '../../records/scenario/selection.ts';
+import { sidesOf } from './epochs.ts';
 import { membersOf, sideOf, withNewMembers } from './pod-membership.ts';
 import type { FencingState } from './state.ts';
 import { unfencedSides } from './unfenced-regions.ts';
@@ -18,8 +18,7 @@ export function needsStandbyFence(spec: DRScenarioSpec, placement: Placement | u
   const { state, active, left, standby } = placement;
   if (state !== 'Whole' || active.region !== spec.source.region) return false;
   if (left?.region !== spec.recovery.region) return true;
-  const namespaces = spec.resources.namespaces.map(namespaceMapper(spec));
-  return standby === true && !isDeepStrictEqual(left.namespaces, namespaces);
+  return standby === true && !isDeepStrictEqual(left.namespaces, sidesOf(spec)[1].namespaces);
 }
 
 /** How long the fence waits for the preflight checks to find the recovery region's own add-on. */
@@ -41,11 +40,11 @@ export function standbyPlacement(
   objects: readonly { readonly key: string }[],
   { epoch, startedAt }: Pick<Placement, 'epoch' | 'startedAt'>,
 ): Placement {
-  const { source, recovery } = spec;
-  const { namespaces } = spec.resources;
+  const [source, recovery] = sidesOf(spec);
+  const { namespaces } = source;
   const isWhole = selectsAll(spec.resources);
   const active = sideOf(source.region, namespaces, isWhole ? undefined : membersOf(objects, namespaces));
-  const standby = sideOf(recovery.region, namespaces.map(namespaceMapper(spec)), isWhole ? undefined : []);
+  const standby = sideOf(recovery.region, recovery.namespaces, isWhole ? undefined : []);
   const earlier = unfencedSides(before, undefined)
     .filter(({ region }) => region !== source.region && region !== recovery.region)
     .slice(-MAX_EARLIER_REGIONS);

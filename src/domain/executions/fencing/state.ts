@@ -158,7 +158,7 @@ export function currentState(facts: StateFacts): FencingState | undefined {
 
 export const describeAttempt = ({ execution, startedAt, active, left, fromStore }: AttemptedPlacement) =>
   fromStore === true
-    ? `the store records a move to ${active.region} at ${startedAt}${execution === undefined ? '' : ` (${execution})`} that this cluster does not know and ${active.region} has not confirmed, so the application may run there and in ${left?.region} (split-brain risk)`
+    ? `the store or the running workloads show an unconfirmed move to ${active.region} at ${startedAt}${execution === undefined ? '' : ` (${execution})`} that this scenario does not know, so the application may run there and in ${left?.region} (split-brain risk)`
     : `DRExecution ${execution} has started workloads in ${active.region} but did not complete, so the application may run there and in ${left?.region} (split-brain risk). Another failover completes it`;
 
 /** An unreachable region may need more than to return: it may have left the scenario, or withhold the permission. */
