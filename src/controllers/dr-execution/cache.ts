@@ -8,6 +8,7 @@ import type { Findings } from '../../api/v1alpha1/dr-execution-report.ts';
 import { between, type Millis, millis, type Tick } from '../../domain/base/time.ts';
 import type { Refusal } from '../../domain/executions/admission/admit.ts';
 import type { StoreFacts } from '../../domain/executions/admission/available-points.ts';
+import type { Round } from '../../domain/executions/fencing/orders.ts';
 import type { CompiledReadiness } from '../../domain/graph/user-rules/expression.ts';
 import type { PointManifest } from '../../domain/objects/point-format/point.ts';
 import type { Observation } from '../../domain/records/journal/reducer.ts';
@@ -135,6 +136,7 @@ export interface StepState {
   /** The keys of the objects that were not ready, or had a remark, at the last check. Absent until then. */
   unready?: readonly string[];
   start?: StartMemory;
+  round?: Round;
   /** For the clear step: since when it updates the operators' leftovers, and when it first saw each state of them. */
   operated?: { readonly since: Tick; readonly templates: Map<string, Tick>; isRestored?: boolean };
   /** When the verify step last saw a broken database. */

@@ -6,12 +6,14 @@ import {
   MAX_AGENT_SILENCE,
   orderOf,
   resultFor,
+  roundOf,
 } from '../../../domain/executions/fencing/orders.ts';
 import { SOURCE_STEP_LIMIT } from '../../../domain/records/journal/pacing.ts';
 import type { Observation } from '../../../domain/records/journal/reducer.ts';
 import { hasSucceeded } from '../../../domain/records/journal/rollback.ts';
 import { findAgent } from '../../../recovery/fencing/agent-mailbox.ts';
 import { answerWithin } from '../../optional-read.ts';
+import { stepState } from '../cache.ts';
 import { scenarioIdentity } from '../gather.ts';
 import { dataSettingsOf, type StepActions, type StepContext } from './step.ts';
 
@@ -35,23 +37,27 @@ export const selfFence: StepActions = {
     const answer = await answerWithin(deps.clock, STORE_TIMEOUT, signal, (bounded) =>
       order(context, bounded),
     );
-    if (answer.kind === 'answered' && answer.value !== undefined) return answer.value;
-    const isPatient = step.appliedAt !== undefined || age < MAX_AGENT_SILENCE;
+    if (answer.kind === 'answered' && typeof answer.value === 'object') return answer.value;
+    const { since } = stepState(context.cache, step).round ?? {};
+    const waited = since === undefined ? age : between(since, deps.clock.tick());
+    const isPatient = step.appliedAt !== undefined || waited < MAX_AGENT_SILENCE;
     const why = answer.kind === 'failed' ? `: ${answer.problem}` : '';
-    return isPatient
+    return isPatient && (answer.kind === 'failed' || answer.value === 'awaited')
       ? { kind: 'waiting', message: `waiting for the fence agent in ${plan.sourceRegion}${why}` }
       : { kind: 'failed', message: `${plan.sourceRegion} does not answer through the bucket${why}` };
   },
 };
 
-/** The step counts as applied once the agent has accepted the order. @returns undefined until then */
-async function order(context: StepContext, signal: AbortSignal): Promise<Observation | undefined> {
+/** The step counts as applied once the agent has accepted the order. */
+async function order(context: StepContext, signal: AbortSignal): Promise<Observation | 'awaited' | 'silent'> {
   const { execution, plan, acceptedSpec } = context.world;
   const { agentStore, agentPings, clock } = context.deps;
   const { move } = plan;
-  const agent = agentStore && move?.agent !== undefined && (await findAgent(agentStore, move.agent, signal));
-  if (!agent || move?.agent === undefined)
+  if (agentStore === undefined || move?.agent === undefined)
     return { kind: 'failed', message: `${plan.sourceRegion} has no fence agent` };
+  const agent = await findAgent(agentStore, move.agent, signal);
+  const memory = stepState(context.cache, context.step);
+  memory.round = roundOf(memory.round, agent?.report.challenge, clock.tick());
   const { startedAt = '' } = execution.status;
   const left = { ...placementAt('over', { move, execution: execution.name, startedAt }), left: move.from };
   const wanted = orderOf(
@@ -60,17 +66,11 @@ async function order(context: StepContext, signal: AbortSignal): Promise<Observa
     acceptedSpec,
     dataSettingsOf(context).known?.slice(),
   );
-  const result = resultFor(agent.report, wanted);
+  const result = resultFor(agent?.report, wanted);
   if (result === undefined) {
     // An agent that is only late must find the order, because no other is written until the failover ends.
-    await agent.mailbox.order({ ...wanted, token: agent.report.challenge }, signal);
-    const [ping, now] = [agentPings.get(move.agent), clock.tick()];
-    if (isUnanswered(ping, agent.report, now))
-      return { kind: 'failed', message: `${plan.sourceRegion} does not answer through the bucket` };
-    // A ping during this step may have voided the order, and the agent then needs another round.
-    const isRepeated = ping && between(ping.at, now) < Math.min(context.age, 2 * MAX_AGENT_SILENCE);
-    const message = `waiting for the fence agent in ${plan.sourceRegion}`;
-    return isRepeated && ping.earlierEcho !== agent.report.echo ? { kind: 'waiting', message } : undefined;
+    await agent?.mailbox.order({ ...wanted, token: agent.report.challenge }, signal);
+    return isUnanswered(agentPings.get(move.agent), agent?.report, clock.tick()) ? 'silent' : 'awaited';
   }
   const { state, message } = result;
   if (state === 'Fenced') return { kind: 'done', message };

@@ -19,6 +19,13 @@ export type Ping = Readonly<{ at: Tick; earlierEcho: string | undefined }>;
 export const isUnanswered = (ping: Ping | undefined, report: AgentReport | undefined, now: Tick): boolean =>
   ping !== undefined && ping.earlierEcho === report?.echo && between(ping.at, now) >= MAX_AGENT_SILENCE;
 
+/** The challenge that a step has last seen, and since when, if it has replaced the first one. */
+export type Round = Readonly<{ challenge: string | undefined; since?: Tick }>;
+
+/** A ping, a renewal or a restart replaces the challenge and may void the order, so the agent's time starts again. */
+export const roundOf = (last: Round | undefined, challenge: string | undefined, now: Tick): Round =>
+  last && last.challenge === challenge ? last : { challenge, ...(last && { since: now }) };
+
 interface Tokens {
   readonly generation: number;
   readonly nextTerm: string;
