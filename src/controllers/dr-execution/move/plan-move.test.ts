@@ -30,6 +30,8 @@ interface Before {
   readonly recoveryPoint?: string;
   readonly unfenced?: readonly Side[];
   readonly closable?: boolean;
+  /** What the scenario last read in its source. */
+  readonly inSource?: Omit<FenceStatus, 'region'>;
   readonly placement?: Placement;
   readonly attempted?: Placement;
   readonly unfinished?: Unfinished;
@@ -55,7 +57,10 @@ function planned(kind: string, before: Before) {
     recovery: region,
     now: instant(0),
   };
-  const fences = [{ region: to.region, closable: before.closable ?? true, state: before.state }];
+  const fences = [
+    { region: to.region, closable: before.closable ?? true, state: before.state },
+    ...(before.inSource ? [{ region: scenarioSpec.source.region, ...before.inSource }] : []),
+  ];
   const whereabouts = {
     epoch: 12,
     placement: before.placement,
@@ -72,6 +77,24 @@ test.each<[string, string, string, Before]>([
   ['Failover', 'from a source that answers', 'close capture', { answers: true }],
   ['Failover', 'from a cut-off source that it has never read', 'self-fence', { mayFenceSource: true }],
   ['Failover', 'from such a source that it may not fence', '', { mayFenceSource: false }],
+  [
+    'Failover',
+    'from a cut-off source whose access rule was revoked',
+    '',
+    { inSource: { closable: true }, mayFenceSource: false },
+  ],
+  [
+    'Failover',
+    'from one whose access rule was added',
+    'self-fence',
+    { inSource: { closable: false, lacks: [] }, mayFenceSource: true },
+  ],
+  [
+    'Failover',
+    'from one without bothWays',
+    '',
+    { inSource: { closable: false, lacks: ['bothWays'] }, mayFenceSource: true },
+  ],
   ['Failover', 'to an earlier point', 'close', { answers: true, recoveryPoint: 'earlier' }],
   [
     'Failover',

@@ -6,6 +6,7 @@ import { MAX_EARLIER_REGIONS, type MovePlan, type Side } from '../../../api/v1al
 import { isCopied } from '../../../domain/data/volumes/storage.ts';
 import type { Unfinished } from '../../../domain/executions/admission/resume.ts';
 import { mayClear } from '../../../domain/executions/fencing/decisions.ts';
+import { mayGetOrder } from '../../../domain/executions/fencing/orders.ts';
 import { arrivalIn } from '../../../domain/executions/fencing/placement.ts';
 import { membersOf, needsMembers, sideOf } from '../../../domain/executions/fencing/pod-membership.ts';
 import { adoptionPolicyOf } from '../../../domain/graph/gitops/adoption.ts';
@@ -43,8 +44,7 @@ export function planMove(
   const { closable } = fenceOf(from.region) ?? {};
   const closes =
     isPlanned || (facts.source.isUnreachable !== true && closable !== false && from.tooMany !== true);
-  // A scenario that was created while its source was cut off has never read that region's permissions.
-  const mayFence = (closable ?? mayFenceSource) && from.tooMany !== true;
+  const mayFence = mayGetOrder(from.region, mayFenceSource, fences) && from.tooMany !== true;
   const mayOrder = !isPlanned && mayFence && facts.source.isSelfFencing === true;
   const agent = mayOrder ? facts.source.clusterUid : undefined;
   const continues = !isPlanned && [placement, attempted].some((one) => one?.active.region === target);

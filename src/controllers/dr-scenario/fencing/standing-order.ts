@@ -7,7 +7,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { FenceOrder, OrderResult } from '../../../api/fence-agent.ts';
 import { scenarioLabel } from '../../../api/ownership.ts';
 import { type Millis, minutes, seconds } from '../../../domain/base/time.ts';
-import { orderOf, resultFor } from '../../../domain/executions/fencing/orders.ts';
+import { mayGetOrder, orderOf, resultFor } from '../../../domain/executions/fencing/orders.ts';
 import { knownEpoch } from '../../../domain/executions/fencing/recorded-moves.ts';
 import type { FencingState } from '../../../domain/executions/fencing/state.ts';
 import { findAgent } from '../../../recovery/fencing/agent-mailbox.ts';
@@ -76,7 +76,8 @@ export function orderRequestOf(
     return { ...common, agents: agents.filter(({ region }) => region !== request.placement?.left?.region) };
   const { left } = placement;
   const isAllowed = request.regions.some((one) => one.region === left?.region && one.forbidden === undefined);
-  if (left === undefined || !isAllowed || fences?.some(({ region }) => region === left.region)) return common;
+  if (left === undefined || !mayGetOrder(left.region, isAllowed, status.gates)) return common;
+  if (fences?.some(({ region }) => region === left.region)) return common;
   const order = orderOf(scenario, { ...placement, left }, request.spec, status.uncopiedData);
   return { ...common, wanted: { order, mayOrder } };
 }

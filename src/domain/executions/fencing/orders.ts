@@ -5,6 +5,7 @@
 import type { AgentReport, FenceOrder, OrderResult } from '../../../api/fence-agent.ts';
 import { scenarioLabel } from '../../../api/ownership.ts';
 import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
+import type { FenceStatus } from '../../../api/v1alpha1/dr-scenario-fencing.ts';
 import type { Placement } from '../../../api/v1alpha1/placement.ts';
 import { between, seconds, type Tick } from '../../base/time.ts';
 import { isOpenIn } from './epochs.ts';
@@ -45,6 +46,10 @@ export function replyToPing(nonce: string | undefined, { generation, nextTerm, p
   if (nonce !== ping) return { kind: 'announce', generation: next, echo: nonce } as const;
   return { kind: 'store', generation, echo: nonce } as const;
 }
+
+/** The current access rules decide, because a cut-off region's fence status is old or missing. RBAC counts as last read. */
+export const mayGetOrder = (region: string, isAllowed: boolean, fences?: readonly FenceStatus[]): boolean =>
+  isAllowed && !fences?.some((one) => one.region === region && one.lacks?.includes('bothWays'));
 
 /** The bucket is not encrypted, so the order has no transforms and no scripts. */
 export function orderOf(
