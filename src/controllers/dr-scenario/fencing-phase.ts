@@ -64,16 +64,15 @@ export async function reconcileFencing(
   };
   const view = { ...located, inputs: withOwnership(located.inputs, findings, context.clock.now()) };
   const { object, parsed } = view.inputs;
-  const isChecked = (): boolean => request === undefined || fencing.hasChecked(request);
+  const isChecked = request === undefined || fencing.hasChecked(request);
   const isDeleted = object.metadata.deletionTimestamp !== undefined;
   if (isDeleted || view.hasReversed) resetReplication(key, context);
   const mayHaveOrder = orderRequest !== undefined && orders?.isWithdrawn !== true;
-  const isDone = (): boolean => isChecked() && !mayHaveOrder;
-  if (isDeleted)
-    return { kind: 'stop', next: await finalizeScenario(view, isDone(), orders?.stopped, context, signal) };
+  const ending = { isChecked, mayHaveOrder, selfFenced: orders?.stopped };
+  if (isDeleted) return { kind: 'stop', next: await finalizeScenario(view, ending, context, signal) };
 
   // The fence reconciler queues the scenario as soon as it has read them.
-  if (mustLocate && !isChecked())
+  if (mustLocate && !isChecked)
     return { kind: 'stop', next: after(seconds(fencing.isStarting(key) ? 2 : 30)) };
   // Deleting the scenario would leave a running failover unfinished too.
   const mustLeaveFence = isMoving(view.inputs) || (request !== undefined && lacksAttemptFence(parsed.status));
@@ -96,46 +95,43 @@ function guardFences(key: Key, inputs: ScenarioInputs, { jobs }: Context): Fenci
 /** How long to wait for the fence reconciler. A move has its own timeouts. */
 const FENCING_TIMEOUT = minutes(2);
 
+type Ending = Readonly<{ isChecked: boolean; mayHaveOrder: boolean; selfFenced: string | undefined }>;
+
 /**
  * Finalizes a deleted scenario that has fences. Waits for a running move and for the fence reconciler, then reports
  * the regions that remain fenced.
  * @param isChecked whether the fence reconciler has processed the current request. @throws KubeError
  */
-async function finalizeScenario(
+export async function finalizeScenario(
   { inputs, fence }: FencingView,
-  isChecked: boolean,
-  selfFenced: string | undefined,
+  { isChecked, mayHaveOrder, selfFenced }: Ending,
   deps: Deps<'objective' | 'events' | 'clock' | 'log'>,
   signal: AbortSignal,
 ): Promise<Next> {
   const { object } = inputs;
   const { status } = inputs.parsed;
-  const isBusy = !isChecked || isChanging(fence) || lacksAttemptFence(status);
+  const isBusy = !isChecked || mayHaveOrder || isChanging(fence) || lacksAttemptFence(status);
   const now = deps.clock.now();
   const waited = elapsed(fromRfc3339(object.metadata.deletionTimestamp ?? '') ?? now, now);
   if (isMoving(inputs) || (isBusy && waited < FENCING_TIMEOUT)) return after(seconds(1));
   const scenario = identityOf(inputs);
   const seen = (status.gates ?? []).flatMap(({ region }) => (isFencedIn(status, region) ? region : []));
   const fencedRegions = [...new Set(seen.concat(selfFenced ?? []))];
-  const isUnsettled = fence !== undefined && fence.kind !== 'Fenced';
+  const risks = [
+    fencedRegions.length > 0 && `regions that remain fenced: ${fencedRegions.join(', ')}`,
+    fence &&
+      fence.kind !== 'Fenced' &&
+      `fencing had not finished, and does not continue without a scenario. Its last state: ${fence.message}`,
+    mayHaveOrder && 'the bucket may still hold an order, with which a cut-off region fences itself',
+  ].filter(Boolean);
   const message = [
-    fencedRegions.length === 0
-      ? 'no region remains fenced'
-      : `regions that remain fenced: ${fencedRegions.join(', ')}`,
-    ...(isUnsettled
-      ? [
-          `fencing had not finished, and does not continue without a scenario. Its last state: ${fence.message}`,
-        ]
-      : []),
+    ...(fencedRegions.length === 0 && !mayHaveOrder ? ['no region remains fenced'] : []),
+    ...risks,
     `the next scenario for this application takes over the fences. To remove a fence, run in its region: ${removalCommand(scenario)}`,
   ].join('; ');
   await setFinalizer(deps.objective, SCENARIOS, object, false, signal);
-  deps.events.record(
-    object,
-    isUnsettled || fencedRegions.length > 0 ? 'Warning' : 'Normal',
-    'FencesLeft' satisfies DRScenarioEventReason,
-    message,
-  );
+  const type = risks.length > 0 ? 'Warning' : 'Normal';
+  deps.events.record(object, type, 'FencesLeft' satisfies DRScenarioEventReason, message);
   deps.log.warn({ scenario: keyText(scenario) }, message);
   return done;
 }

@@ -57,13 +57,15 @@ export function orderRequestOf(
   const { object, parsed, executions, regions } = inputs;
   const [{ status }, scenario] = [parsed, identityOf(inputs)];
   const own = executions.filter((one) => one.status.plan?.scenarioUid === scenario.uid);
-  const epoch = knownEpoch(status, own);
-  if (epoch === 0 || isMoving(inputs) || status.attemptedPlacement?.fromStore === true) return undefined;
+  const isDeleted = object.metadata.deletionTimestamp !== undefined;
+  // Its executions may have been deleted with it, so a deleted scenario withdraws an order of any epoch.
+  const epoch = isDeleted ? Infinity : knownEpoch(status, own);
+  if (epoch === 0 || isMoving(inputs) || (status.attemptedPlacement?.fromStore && !isDeleted))
+    return undefined;
   const agents = [...regions].flatMap(([region, { clusterUid: cluster, isSelfFencing = false }]) =>
     cluster ? { region, cluster, isAnswering: isSelfFencing } : [],
   );
   const label = scenarioLabel(scenario);
-  const isDeleted = object.metadata.deletionTimestamp !== undefined;
   if (request === undefined || isDeleted) return { label, epoch, agents, isDeleted };
   const { placement, fences, mayOrder = false } = found ?? {};
   const isRead = (placement?.epoch ?? 0) >= (request.placement?.epoch ?? 0);
@@ -95,7 +97,7 @@ export const createStandingOrders = (
     cache: { clock: deps.clock, inputKey: JSON.stringify, refreshAfter: ({ refreshAfter }) => refreshAfter },
     work: async (request, before, signal) => {
       const { agentStore: store } = deps;
-      const run = async (bounded: AbortSignal) => store && synchronize(request, store, bounded);
+      const run = async (bounded: AbortSignal) => store && synchronize(request, before, store, bounded);
       const answer = await answerWithin(deps.clock, TIMEOUT, signal, run);
       if (answer.kind === 'answered')
         return answer.value ?? { isWithdrawn: true, refreshAfter: IDLE_INTERVAL };
@@ -109,10 +111,13 @@ export const createStandingOrders = (
 /** @throws StoreError, KubeError */
 async function synchronize(
   { label, epoch, agents, wanted, unseen, isDeleted = false }: OrderRequest,
+  before: Standing | undefined,
   store: Store,
   signal: AbortSignal,
 ): Promise<Standing> {
-  let [result, stopped, isAwaited]: [OrderResult?, string?, boolean?] = [];
+  // The agent forgets a withdrawn order, but the scenario's last Event needs its answer.
+  let { result, stopped } = (isDeleted && before) || {};
+  let isAwaited = false;
   for (const { region, cluster, isAnswering } of agents) {
     const agent = await findAgent(store, cluster, signal);
     const stored = await agent?.mailbox.readOrder(label, signal);
@@ -129,8 +134,9 @@ async function synchronize(
       const move = { ...stored.move, closedAt: undefined };
       if (region === unseen) await mailbox.order({ ...stored, move, token: undefined }, signal);
       else await mailbox.withdraw(label, signal);
-      const hasObeyed = isAnswering && (resultFor(report, stored)?.state ?? 'Removed') !== 'Removed';
-      if (hasObeyed && (region === unseen || isDeleted)) stopped = region;
+      const answer = isAnswering ? resultFor(report, stored) : undefined;
+      if (answer && isDeleted) result = answer;
+      if (answer && answer.state !== 'Removed' && (region === unseen || isDeleted)) stopped = region;
     }
   }
   const interval = wanted?.mayOrder ? AWAITING_INTERVAL : RECHECK_INTERVAL;
