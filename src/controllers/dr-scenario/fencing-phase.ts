@@ -10,7 +10,6 @@ import { SCENARIOS } from '../../system/kube/resource-types.ts';
 import type { Deps } from '../deps.ts';
 import { setFinalizer } from '../resources.ts';
 import { type Context, resetReplication } from './context.ts';
-import { lacksAttemptFence } from './fencing/locate.ts';
 import { moveRecordRequestOf, withRecordProblem } from './fencing/move-recorder.ts';
 import { fencingRequestOf, isMoving, runningMoveOf, writtenSpecOf } from './fencing/request.ts';
 import { orderRequestOf, selfFencedState } from './fencing/standing-order.ts';
@@ -75,8 +74,7 @@ export async function reconcileFencing(
   if (mustLocate && !isChecked)
     return { kind: 'stop', next: after(seconds(fencing.isStarting(key) ? 2 : 30)) };
   // Deleting the scenario would leave a running failover unfinished too.
-  const mustLeaveFence = isMoving(view.inputs) || (request !== undefined && lacksAttemptFence(parsed.status));
-  if (!hasFences(parsed.status) && !mustLeaveFence) return { kind: 'continue', view };
+  if (!hasFences(parsed.status) && !isMoving(view.inputs)) return { kind: 'continue', view };
   // The status is written with the resourceVersion that this patch returns.
   const patched = await setFinalizer(context.objective, SCENARIOS, object, true, signal);
   return { kind: 'continue', view: { ...view, inputs: { ...view.inputs, object: patched } } };
@@ -110,7 +108,7 @@ export async function finalizeScenario(
 ): Promise<Next> {
   const { object } = inputs;
   const { status } = inputs.parsed;
-  const isBusy = !isChecked || mayHaveOrder || isChanging(fence) || lacksAttemptFence(status);
+  const isBusy = !isChecked || mayHaveOrder || isChanging(fence);
   const now = deps.clock.now();
   const waited = elapsed(fromRfc3339(object.metadata.deletionTimestamp ?? '') ?? now, now);
   if (isMoving(inputs) || (isBusy && waited < FENCING_TIMEOUT)) return after(seconds(1));

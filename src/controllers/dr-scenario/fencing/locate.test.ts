@@ -15,13 +15,13 @@ import { SCENARIO_LABEL, SOURCE_UID_ANNOTATION, scenarioOf } from '../../../api/
 import { FENCE_EXEMPT_LABEL } from '../../../api/v1alpha1/dr-scenario-replicators.ts';
 import { STANDBY_ANNOTATION } from '../../../domain/data/standby/annotation.ts';
 import { readFence } from '../../../recovery/fencing/fence.ts';
+import { fenceBinding, fencePolicy } from '../../../recovery/fencing/policy.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { createSlots } from '../../../system/runtime/slots.ts';
 import { platformReads } from '../../shared-controllers.ts';
 import { inheritFences } from './inherit-fences.ts';
 import { locate } from './locate.ts';
 import type { FencingDeps } from './read-fences.ts';
-import { reconcileFences } from './reconcile-fences.ts';
 import { type FencingRequest, fencingRequestOf } from './request.ts';
 
 const moved = {
@@ -155,10 +155,11 @@ test.each([
   const place = { cluster: north.cluster, scenario: request.scenario };
   const observe = async () =>
     new Map([['eu-north', { place, fence: await readFence(place, signal), denied: undefined, lacks: [] }]]);
-  const deps = depsFor(north.cluster);
+  north.put(
+    fencePolicy(request.scenario, { ...attempt, state: 'Moving' }, active),
+    fenceBinding(request.scenario),
+  );
 
-  await reconcileFences({ ...request, attemptToLeave: attempt }, undefined, deps, signal);
-  expect(await readFence(place, signal)).toMatchObject({ state: 'Moving', active });
   const { placement, whereabouts } = await locate(
     { request, before: undefined, observations: await observe(), clock: manualClock() },
     signal,

@@ -1,6 +1,5 @@
 /** Determines where the application runs from the status, fences, store and workloads, and whether that is certain. */
 import type { RecordedMove } from '../../../api/move-record.ts';
-import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { AttemptedPlacement, Placement } from '../../../api/v1alpha1/placement.ts';
 import { fromRfc3339, toRfc3339 } from '../../../domain/base/time.ts';
 import { initialPlacement, isOpenIn } from '../../../domain/executions/fencing/epochs.ts';
@@ -116,17 +115,6 @@ async function observeTarget(
   );
   return answer.kind === 'answered' ? { runsIt: answer.value } : undefined;
 }
-
-// Passes an unfinished failover from a deleted scenario to the next one. If the failover could not write an open fence in
-// its target, the deleted scenario leaves one (`LeaveOpenFence`). That stops nothing, and is inherited like any other.
-
-/** Whether the target of an unfinished failover can have a fence, but has none. */
-export const lacksAttemptFence = ({ attemptedPlacement: attempt, gates = [] }: DRScenarioStatus): boolean =>
-  attempt?.fromStore !== true &&
-  gates.some(
-    ({ region, closable, state }) =>
-      region === attempt?.active.region && closable === true && state === undefined,
-  );
 
 /** Finds a move that only the fence in its target records, unless its Pods are seen to be gone. */
 async function attemptInFences(

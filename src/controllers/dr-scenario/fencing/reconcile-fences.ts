@@ -13,7 +13,7 @@ import {
 import { type FencingState, inProgress } from '../../../domain/executions/fencing/state.ts';
 import { withoutRetired } from '../../../domain/executions/fencing/unfenced-regions.ts';
 import { listPublishedRecords } from '../../../recovery/dns/external-dns.ts';
-import { fenceRegion, removeFence, unfenceRegion, writeFence } from '../../../recovery/fencing/fence.ts';
+import { fenceRegion, removeFence, unfenceRegion } from '../../../recovery/fencing/fence.ts';
 import { livePods, wakePods } from '../../../recovery/fencing/stop-pods.ts';
 import { keyText } from '../../../system/kube/controller/reconciler.ts';
 import { describeError } from '../../../system/runtime/log.ts';
@@ -107,13 +107,6 @@ async function perform(action: FencingAction, run: Run, signal: AbortSignal): Pr
   const { request, observations, deps } = run;
   const placeOf = ({ region }: Side) => observedIn(run, region).place;
   switch (action.kind) {
-    case 'LeaveOpenFence': {
-      const { fence } = action;
-      const observed = { ...observedIn(run, fence.active.region), fence };
-      const unwritten = await writeFence(observed.place, fence, fence.active, signal);
-      if (unwritten?.kind === 'failed') return {};
-      return { observations: new Map(observations).set(fence.active.region, observed) };
-    }
     case 'LiftStandby': {
       for (const { place, fence } of action.regions.map((region) => observedIn(run, region)))
         if (fence !== undefined) await removeFence(place, signal);

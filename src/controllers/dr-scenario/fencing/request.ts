@@ -18,7 +18,7 @@ import { needsMembers } from '../../../domain/executions/fencing/pod-membership.
 import { type Doubt, knownEpoch } from '../../../domain/executions/fencing/recorded-moves.ts';
 import { needsStandbyFence } from '../../../domain/executions/fencing/standby-fence.ts';
 import type { FencingState } from '../../../domain/executions/fencing/state.ts';
-import { asPlacement, attemptedAfter } from '../../../domain/executions/fencing/unfenced-regions.ts';
+import { asPlacement } from '../../../domain/executions/fencing/unfenced-regions.ts';
 import { fenceAccessProblem } from '../../../domain/records/access/spec.ts';
 import { moves } from '../../../domain/records/journal/plan-kind.ts';
 import type { NotOwner } from '../../../domain/records/scenario/ownership-states.ts';
@@ -47,8 +47,6 @@ export interface FencingRequest {
   readonly placement: Placement | undefined;
   /** The target placement of the newest move, whatever its result. */
   readonly targetPlacement: Placement | undefined;
-  /** The unfinished failover of a scenario that is being deleted. */
-  readonly attemptToLeave?: AttemptedPlacement | undefined;
   /** An early release recorded a move only here. */
   readonly activeRegion?: string | undefined;
   /** The active region that an administrator set by annotation. */
@@ -173,11 +171,6 @@ export function fencingRequestOf(
       ...own.map(intendedPlacement),
       attemptedPlacement && asPlacement(attemptedPlacement),
     ]),
-    // The status of a deleted scenario is no longer written, so it may lack the attempt.
-    attemptToLeave:
-      metadata.deletionTimestamp === undefined
-        ? undefined
-        : attemptedAfter({ placement, attemptedPlacement }, executions, metadata.uid),
     inheritsFences,
     role:
       platform?.addOn ??

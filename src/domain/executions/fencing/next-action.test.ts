@@ -30,7 +30,6 @@ interface World {
   readonly regions: Readonly<Record<string, Region>>;
   readonly placement: Placement | undefined;
   readonly fenceStandby: boolean;
-  readonly attemptToLeave: Placement | undefined;
   readonly hasUnfinishedFailover: boolean;
   readonly hasOtherFences: boolean;
   readonly awakeEpoch: number | undefined;
@@ -70,7 +69,6 @@ const anyWorld: fc.Arbitrary<World> = fc.record({
   regions: fc.record({ [HOME]: anyRegion, [AWAY]: anyRegion, [FORMER]: anyRegion }),
   placement: maybe(anyPlacement),
   fenceStandby: fc.boolean(),
-  attemptToLeave: rarely.map((is) => (is ? placed(AWAY, 9) : undefined)),
   hasUnfinishedFailover: rarely,
   hasOtherFences: rarely,
   awakeEpoch: maybe(fc.constant(6)),
@@ -95,7 +93,7 @@ const mayServe = (regions: World['regions'], name: string): boolean =>
   regions[name]?.isFailed === false && (regions[name].hasPods || !regions[name].isReachable);
 
 function stepsOf(world: World): readonly Step[] {
-  const { placement, fenceStandby, attemptToLeave, isStoreSlow } = world;
+  const { placement, fenceStandby, isStoreSlow } = world;
   let { regions } = world;
   const namesWhere = (holds: (region: Region) => boolean): string[] =>
     Object.entries(regions).flatMap(([name, region]) => (holds(region) ? [name] : []));
@@ -117,9 +115,6 @@ function stepsOf(world: World): readonly Step[] {
   };
   const perform = (action: FencingAction): Partial<FencingRun> => {
     switch (action.kind) {
-      case 'LeaveOpenFence':
-        write(action.fence.active.region, action.fence);
-        return { observations: observe() };
       case 'LiftStandby':
         for (const name of action.regions) write(name, undefined);
         return { placement: undefined, observations: observe() };
@@ -160,7 +155,7 @@ function stepsOf(world: World): readonly Step[] {
   const scenario = { namespace: 'dr', name: 'shop' };
   let run: FencingRun = {
     ...world,
-    request: { scenario, spec, attemptToLeave, targetPlacement: undefined, point: 'newest' },
+    request: { scenario, spec, targetPlacement: undefined, point: 'newest' },
     observations: observe(),
     failed: namesWhere(({ isFailed }) => isFailed),
     dnsRegions: [],
@@ -242,14 +237,6 @@ test('a standby fence is lifted only if its setting is gone and no fence shows a
     const epochs = Object.values(before).map((one) => (one.isReachable ? (one.fence?.epoch ?? 0) : 0));
     expect([placement?.standby, placement?.earlier, fenceStandby]).toEqual([true, undefined, false]);
     expect(Math.max(...epochs)).toBeLessThanOrEqual(placement?.epoch ?? 0);
-    return true;
-  });
-});
-
-test('the fence of an unfinished failover replaces none, and stops nothing', async () => {
-  await expectOfEveryStep((step) => {
-    if (step.action.kind !== 'LeaveOpenFence') return false;
-    expect([step.before[AWAY]?.fence, newlyFenced(step)]).toEqual([undefined, []]);
     return true;
   });
 });

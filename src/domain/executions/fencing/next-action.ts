@@ -9,7 +9,7 @@
 
 import type { OrderResult } from '../../../api/fence-agent.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
-import type { AttemptedPlacement, Placement, Side } from '../../../api/v1alpha1/placement.ts';
+import type { Placement, Side } from '../../../api/v1alpha1/placement.ts';
 import {
   decideFencing,
   type FenceOutcome,
@@ -23,7 +23,6 @@ import { isAnswerTo } from './orders.ts';
 import { needsStandbyFence } from './standby-fence.ts';
 import { type FencingState, inProgress, stateAtRest, undecided, unfenceable } from './state.ts';
 import { unconfirmedState } from './unconfirmed-move.ts';
-import { asPlacement } from './unfenced-regions.ts';
 
 interface Enforcement {
   /** Undefined if the fences match the placement. */
@@ -40,7 +39,6 @@ export interface FencingRun extends Omit<FencingFacts, 'placement'> {
     readonly scenario: { readonly namespace: string; readonly name: string };
     readonly spec: DRScenarioSpec;
     readonly targetPlacement: Placement | undefined;
-    readonly attemptToLeave?: AttemptedPlacement | undefined;
     readonly point?: string | undefined;
     readonly answer?: OrderResult | undefined;
   };
@@ -68,8 +66,6 @@ export interface FencingRun extends Omit<FencingFacts, 'placement'> {
 }
 
 export type FencingAction =
-  /** The scenario is being deleted, and no fence would tell the next one of its unfinished failover. */
-  | { readonly kind: 'LeaveOpenFence'; readonly fence: Placement }
   | { readonly kind: 'LiftStandby'; readonly regions: readonly string[]; readonly epoch: number }
   | { readonly kind: 'PlanStandby'; readonly point: string }
   | ({ readonly kind: 'ListMembers' | 'AddWorkloads' | 'CatchUpDns' | 'UnfenceActive' | 'WakePods' } & Placed)
@@ -88,7 +84,7 @@ const isDue = ({ done }: FencingRun, kind: FencingAction['kind']): boolean => !d
 
 export function nextAction(run: FencingRun): FencingAction | Report {
   const { placement, observations } = run;
-  const { scenario, spec, targetPlacement, attemptToLeave: attempt, point } = run.request;
+  const { scenario, spec, targetPlacement, point } = run.request;
   const epoch = placement?.epoch ?? 0;
   const isLater = (other: Placement | undefined): boolean => (other?.epoch ?? 0) > epoch;
   const areReachable = (...regions: string[]): boolean => regions.every((one) => observations.has(one));
@@ -106,11 +102,6 @@ export function nextAction(run: FencingRun): FencingAction | Report {
   // Lifting ends the run. Enforcing changes the placement, and must not be interrupted because of that.
   if (run.done.includes('LiftStandby')) return report(undefined);
   if (run.done.includes('ListMembers') && placement !== undefined) return enforce(run, placement);
-  if (isDue(run, 'LeaveOpenFence') && attempt !== undefined && attempt.fromStore !== true) {
-    const inTarget = observations.get(attempt.active.region);
-    if (inTarget !== undefined && (inTarget.fence ?? inTarget.denied) === undefined)
-      return { kind: 'LeaveOpenFence', fence: { ...asPlacement(attempt), state: 'Moving' } };
-  }
   if (placement?.standby === true && spec.gitOps?.fenceStandby !== true && placement.earlier === undefined) {
     const regions = [placement.left?.region ?? active, active];
     if (areReachable(...regions) && !fences.some(isLater)) return { kind: 'LiftStandby', regions, epoch };
