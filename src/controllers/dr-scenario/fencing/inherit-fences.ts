@@ -33,7 +33,7 @@ import { keyText } from '../../../system/kube/controller/reconciler.ts';
 import { outcomeOf } from '../../../system/request-outcome.ts';
 import { type FenceHolder, hasReleasedFences } from '../../scenario-owners.ts';
 import { withSpared } from '../../shared-controllers.ts';
-import { type FencingContext, isOwnPlacement, type ObservedFence } from './read-fences.ts';
+import { type FencingContext, isOwnPlacement, type ObservedFence, observedIn } from './read-fences.ts';
 import type { FencingRequest, OtherFences } from './request.ts';
 
 interface OtherFence {
@@ -53,6 +53,7 @@ interface Run extends FencingContext {
 /** A failure here must not keep the scenario from fencing. @throws only unexpected errors */
 export async function inheritFences(run: Run, signal: AbortSignal): Promise<OtherFences | undefined> {
   const { request, before, deps } = run;
+  const scenario = keyText(request.scenario);
   const read = await outcomeOf(readOtherFences(run, signal), signal);
   if (read.kind !== 'done') return { ...before?.others, problem: read.error.message };
   const remaining: OtherFence[] = [];
@@ -66,19 +67,13 @@ export async function inheritFences(run: Run, signal: AbortSignal): Promise<Othe
     if (result !== 'inherited') remaining.push(fence);
   }
   if (problem !== undefined && problem !== before?.others?.problem)
-    deps.log.warn(
-      { scenario: keyText(request.scenario), problem },
-      'cannot take over the fence of an earlier scenario',
-    );
+    deps.log.warn({ scenario, problem }, 'cannot take over the fence of an earlier scenario');
   const obstacles = remaining.flatMap((fence) => describeObstacle(fence, run, problem) ?? []);
   const obstacle = obstacles.find(({ state }) => state === 'RunsElsewhere') ?? obstacles[0];
   if (isPending || (obstacle ?? problem) !== undefined) return { obstacle, isPending, problem };
   const copy = await outcomeOf(findCopy(run, signal), signal);
   if (copy.kind === 'done') return { problem, copy: copy.value };
-  deps.log.warn(
-    { scenario: keyText(request.scenario), problem: copy.error.message },
-    'cannot check for a second copy',
-  );
+  deps.log.warn({ scenario, problem: copy.error.message }, 'cannot check for a second copy');
   return undefined;
 }
 
@@ -88,11 +83,14 @@ export async function inheritFences(run: Run, signal: AbortSignal): Promise<Othe
  */
 async function findCopy(run: Run, signal: AbortSignal): Promise<OtherFences['copy']> {
   const { request, observations, deps } = run;
-  const [own, [, side]] = [scenarioLabel(request.scenario), sidesOf(request.spec)];
-  const { place } = observations.get(side.region) ?? {};
+  const [own, sides] = [scenarioLabel(request.scenario), sidesOf(request.spec)];
+  const { place } = observations.get(request.spec.recovery.region) ?? {};
   const { execution, closedAt, reversed } = ownPlacement(run) ?? {};
   if (place === undefined || (execution ?? closedAt ?? reversed) !== undefined) return undefined;
-  const pods = uniqueBy(await livePods(place.cluster, side, signal), (pod) => mainOwnerOf(pod)?.uid ?? pod);
+  const pods = uniqueBy(
+    await livePods(place.cluster, sides[1], signal),
+    (pod) => mainOwnerOf(pod)?.uid ?? pod,
+  );
   const chains = await Promise.all(
     pods.map(async (pod) => [pod, ...(await ownerChainOf(place.cluster, pod, signal))]),
   );
@@ -100,7 +98,9 @@ async function findCopy(run: Run, signal: AbortSignal): Promise<OtherFences['cop
   // An add-on, which another application's move has restored, may run in both regions.
   const mayInherit = request.inheritsFences && (request.role === 'Application' || request.requestedRegion);
   const orphans = [...byRestorer.keys()].filter((label) => label && mayInherit && !deps.holderOf(label));
-  if (request.requestedRegion) for (const label of orphans) await inheritObjects(place, label, side, signal);
+  // The recovery region comes last, because only its labels lead to the others.
+  for (const one of sides.filter(({ region }) => request.requestedRegion && observations.has(region)))
+    for (const label of orphans) await inheritObjects(observedIn(run, one.region).place, label, one, signal);
   const objects = [own, ...orphans].flatMap((label) => byRestorer.get(label) ?? []).flat();
   return moveBehind(objects, request.spec, request.inheritedEpoch);
 }
