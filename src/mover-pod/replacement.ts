@@ -4,6 +4,7 @@
  */
 import { arrayAt, textAt } from '../api/fields.ts';
 import type { MoverResult, RestoreOperation } from '../domain/data/mover/task.ts';
+import { onlySnapshots } from '../domain/objects/point-format/copy-records.ts';
 import { query } from './restic.ts';
 import { type RestorePlace, restore } from './restore.ts';
 
@@ -24,7 +25,7 @@ export async function restoreOrReplacement(
   const { value } = await query(place.restic, ['snapshots', `--tag=${REPLACES_TAG}${operation.snapshot}`]);
   const snapshot = intactReplacement(value);
   if (snapshot === undefined) return result;
-  const whole = { snapshot, overlay: undefined, otherFiles: undefined, base: undefined };
+  const whole = { ...onlySnapshots({ snapshot }), base: undefined };
   const again = await restore({ ...operation, ...whole, mustBeEmpty: false, hasSeed: false }, place);
   return again.kind === 'Restored' ? { ...again, snapshot: operation.snapshot } : again;
 }

@@ -6,8 +6,8 @@ import type { DatabasesSpec } from '../../api/v1alpha1/dr-scenario-databases.ts'
 import { dataMountOf, serversOf } from '../data/databases/data-mount.ts';
 import { locate } from '../data/databases/online-backup.ts';
 import { candidatesIn } from '../data/databases/recognise.ts';
-import type { CopySnapshots } from '../data/mover/repository.ts';
 import { pvcNameFromKey } from '../data/volumes/unprotected.ts';
+import type { CopySnapshots } from '../objects/point-format/copy-records.ts';
 import type { PointVolume } from '../objects/point-format/point.ts';
 import { undoRequest } from './pvc-restore.ts';
 

@@ -2,8 +2,7 @@
 
 import { snapshotKey, snapshotsOf } from '../../domain/data/mover/repository.ts';
 import type { RepositoryHealth } from '../../domain/data/mover/repository-health.ts';
-import { snapshotId } from '../../domain/objects/point-format/copy-records.ts';
-import type { ResticCopy } from '../../domain/objects/point-format/point.ts';
+import { type CopySnapshots, snapshotId } from '../../domain/objects/point-format/copy-records.ts';
 import { orError } from '../../system/runtime/deadline.ts';
 import { emptyIfOversized } from '../../system/store/limits.ts';
 import { type ReadAge, recently } from '../../system/store/recent-reads.ts';
@@ -40,7 +39,7 @@ export async function snapshotsIn(
 /** @returns a snapshot that the copy needs and the store lacks. @throws StoreError */
 export async function missingSnapshot(
   store: Store,
-  copy: Pick<ResticCopy, 'repository' | 'snapshot' | 'overlay' | 'otherFiles'>,
+  copy: CopySnapshots & { readonly repository: string },
   signal: AbortSignal,
 ): Promise<string | undefined> {
   for (const id of snapshotsOf(copy))

@@ -7,6 +7,7 @@ import { instant, toRfc3339 } from '../../../src/domain/base/time.ts';
 import { withOverlay } from '../../../src/domain/data/databases/online-backup.ts';
 import { KEY_HINT, REPOSITORIES, snapshotsOf } from '../../../src/domain/data/mover/repository.ts';
 import type { MoverResult } from '../../../src/domain/data/mover/task.ts';
+import { onlySnapshots } from '../../../src/domain/objects/point-format/copy-records.ts';
 import type { ResticCopy } from '../../../src/domain/objects/point-format/point.ts';
 import type { OnlinePart } from '../../../src/replication/databases/online-backup.ts';
 import { cheapKeyFor, openRepository } from '../../../src/replication/points/restic-format.ts';
@@ -104,14 +105,12 @@ export class LocalMover {
 
   /** Refreshes the pre-filled volume. @returns its folder */
   async refresh(restic: ResticCopy): Promise<string> {
-    const { snapshot, overlay, otherFiles, root, repository } = restic;
+    const { root, repository } = restic;
     const { volume = this.#site.volume(), restic: held } = this.#filled.get(repository) ?? {};
     const kind = 'Restore';
     const operation = {
       kind,
-      snapshot,
-      overlay,
-      otherFiles,
+      ...onlySnapshots(restic),
       root,
       base: held?.snapshot,
       mustBeEmpty: false,

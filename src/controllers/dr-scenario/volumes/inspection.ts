@@ -11,7 +11,7 @@ import { snapshotsOf } from '../../../domain/data/mover/repository.ts';
 import type { RepositoryHealth } from '../../../domain/data/mover/repository-health.ts';
 import { wasVerified } from '../../../domain/data/points/point-data.ts';
 import { pvcNameFromKey } from '../../../domain/data/volumes/unprotected.ts';
-import type { ResticCopy } from '../../../domain/objects/point-format/point.ts';
+import { type CopySnapshots, onlySnapshots } from '../../../domain/objects/point-format/copy-records.ts';
 import { publishedPoint } from '../../../replication/points/points.ts';
 import { readHealth, snapshotsIn } from '../../../replication/points/repositories.ts';
 import { keyText } from '../../../system/kube/controller/reconciler.ts';
@@ -30,7 +30,8 @@ interface Request extends IntegrityRequest {
   readonly listingOccasion: string;
 }
 
-interface Copy extends Pick<ResticCopy, 'repository' | 'snapshot' | 'overlay' | 'otherFiles'> {
+interface Copy extends CopySnapshots {
+  readonly repository: string;
   readonly claim: string;
   /** Its time, if it relies on changed block tracking. */
   readonly trackedAt?: number | undefined;
@@ -118,7 +119,7 @@ async function inspect(
     const copies = last.get(digest) ?? (await copiesIn(store, name, signal));
     if (copies === undefined) continue;
     const inspected: InspectedCopy[] = [];
-    for (const { claim, repository, snapshot, overlay, otherFiles, trackedAt } of copies) {
+    for (const { claim, repository, trackedAt, ...rest } of copies) {
       const key = `${store.location} ${repository}`;
       const found = repositories.get(key) ?? {
         health: unlessForgotten(
@@ -132,7 +133,7 @@ async function inspect(
         },
       };
       repositories.set(key, found);
-      const copy = { claim, repository, snapshot, overlay, otherFiles, trackedAt };
+      const copy = { claim, repository, trackedAt, ...onlySnapshots(rest) };
       const omission = mayLackBlocks(trackedAt, found.health.omissions) ? OMITTED_BLOCKS : undefined;
       inspected.push({ ...copy, ...found, damage: damageOf(copy, found) ?? omission });
     }

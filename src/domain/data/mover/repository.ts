@@ -4,9 +4,10 @@ import { boundedName } from '../../../api/ownership.ts';
 import type { StoreSpec } from '../../../api/v1alpha1/dr-scenario-store.ts';
 import type { VolumesSpec } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import { type Millis, minutes, parseDuration } from '../../base/time.ts';
+import type { CopySnapshots } from '../../objects/point-format/copy-records.ts';
 import type { Keyring, RecoveryKey } from '../../objects/point-format/recovery-key.ts';
 import { blobEndpoint, bucketOf } from '../../objects/point-format/store-url.ts';
-import type { BackupOperation, Connection, ForgetOperation, RestoreOperation } from './task.ts';
+import type { BackupOperation, Connection, ForgetOperation } from './task.ts';
 
 export const REPOSITORIES = 'antipode/volumes/';
 /** One empty file per repository, so that they can be found without listing their data. */
@@ -118,11 +119,9 @@ export const repositoryPassword = (recoveryKey: string, repository: string): str
 /** What the ID of a repository's cheap key begins with. It sorts last, so restic without the hint opens its own key. */
 export const KEY_HINT = 'fff';
 
-/** The snapshots that a restore of this copy needs. */
+/** The IDs of the snapshots that a restore of this copy needs. */
 export const snapshotsOf = (copy: CopySnapshots): readonly string[] =>
   [copy, copy.overlay, copy.otherFiles].flatMap((part) => part?.snapshot ?? []);
-
-export type CopySnapshots = Pick<RestoreOperation, 'snapshot' | 'overlay' | 'otherFiles'>;
 
 export type AbandonedLocks = Pick<BackupOperation, 'endedHosts' | 'earlierLocks'>;
 

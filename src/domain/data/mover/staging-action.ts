@@ -5,6 +5,7 @@
 import { textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { elapsed, fromRfc3339, type Instant, type Millis, minutes } from '../../base/time.ts';
+import type { CopySnapshots } from '../../objects/point-format/copy-records.ts';
 import type { ResticCopy } from '../../objects/point-format/point.ts';
 import {
   COMPARED_ANNOTATION,
@@ -31,8 +32,8 @@ import {
 import { LIFETIME } from './waiting.ts';
 
 export interface StagingGoal
-  extends FillGoal,
-    Pick<ResticCopy, 'sameAs' | 'overlay' | 'otherFiles' | 'bytes' | 'sample' | 'excludedPaths'> {
+  extends Omit<FillGoal, 'snapshot'>,
+    Pick<ResticCopy, keyof CopySnapshots | 'sameAs' | 'bytes' | 'sample' | 'excludedPaths'> {
   /**
    * Refresh: hold the snapshot, in the background. Compare: the same for a planned move, if there is a volume.
    * HandOver: hold it, and be reserved for `claim`.

@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import {
   contentSample,
-  otherFiles,
+  copySnapshots,
   overlay,
   rootDirectory,
   snapshotId,
@@ -168,9 +168,7 @@ export const TINY = { bytes: 32 * 2 ** 20, files: 2_000 } as const;
 const restore = z.object({
   /** `Compare` restores the snapshot that the volume already holds. */
   kind: z.enum(['Restore', 'Compare']),
-  snapshot: snapshotId,
-  overlay: overlay.optional(),
-  otherFiles: otherFiles.optional(),
+  ...copySnapshots.shape,
   root: rootDirectory,
   /** The snapshot that the volume was last made equal to. Absent: its content is unknown. */
   base: snapshotId.optional(),

@@ -1,10 +1,10 @@
 /** What has been read from a staging volume. Like the fill journal, it is kept in the annotations of its PVC. Pure. */
 
 import { z } from 'zod';
-import { parseJson } from '../../../api/fields.ts';
+import { definedFields, parseJson } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { type Instant, instant, type Millis, millis, minutes } from '../../base/time.ts';
-import { contentSample, otherFiles, overlay } from '../../objects/point-format/copy-records.ts';
+import { contentSample, copySnapshots, onlySnapshots } from '../../objects/point-format/copy-records.ts';
 import type { ResticCopy } from '../../objects/point-format/point.ts';
 import { diskFormat } from './disk-format.ts';
 import { FILLING_ANNOTATION, HOLDS_ANNOTATION } from './fill-journal.ts';
@@ -23,13 +23,11 @@ const volumeEvidence = z.object({
   /** Absent after an unfinished fill, or one from before 0.6.0, until all content was compared. Files may have zeros. */
   isTrusted: z.literal(true).optional(),
   /** The volume's fingerprint when it was last equal to a snapshot. */
-  equal: z
-    .object({
+  equal: copySnapshots
+    .extend({
       snapshot: z.string(),
       fingerprint: z.string(),
       sameAs: z.string().optional(),
-      overlay: overlay.optional(),
-      otherFiles: otherFiles.optional(),
       disk: diskFormat.optional(),
       differsFromSource: z.boolean().optional(),
       /** A recovery point that has the snapshot. */
@@ -124,7 +122,7 @@ export function sliceToReread(
 export function afterRestored(
   before: VolumeEvidence,
   { snapshot, fingerprint, reread, disk, differsFromSource }: Extract<MoverResult, { kind: 'Restored' }>,
-  { bytes, sample, ...goal }: Content & Pick<ResticCopy, 'bytes' | 'sample' | 'overlay' | 'otherFiles'>,
+  { bytes, sample, ...goal }: Content & z.infer<typeof copySnapshots> & Pick<ResticCopy, 'bytes' | 'sample'>,
   ranFor: Millis = millis(0),
 ): VolumeEvidence {
   // The Pod may have been started for another snapshot.
@@ -133,10 +131,7 @@ export function afterRestored(
     ...(disk && { disk }),
     ...(differsFromSource === true && { differsFromSource }),
     ...(goal.snapshot === snapshot && {
-      ...(goal.sameAs !== undefined && { sameAs: goal.sameAs }),
-      ...(goal.overlay && { overlay: goal.overlay }),
-      ...(goal.otherFiles && { otherFiles: goal.otherFiles }),
-      ...(goal.point !== undefined && { point: goal.point }),
+      ...definedFields({ ...onlySnapshots(goal), sameAs: goal.sameAs, point: goal.point }),
       ...(sample && { summary: { sample, bytes } }),
     }),
   };

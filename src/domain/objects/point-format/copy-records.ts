@@ -43,8 +43,19 @@ export const overlay = z.object({
   isBusy: z.literal(true).optional(),
 });
 
-/** A later snapshot of everything but the `omitted` paths of databases, so that each of their rows has its file. */
-export const otherFiles = z.object({ snapshot: snapshotId, omitted: z.array(volumePath).min(1) });
+/** The snapshots that make up one copy. Whatever stores or passes on a copy needs all of them. */
+export const copySnapshots = z.object({
+  snapshot: snapshotId,
+  /** Busy folders, or the log of a database's online backup. The database refuses to start from `snapshot` alone. */
+  overlay: overlay.optional(),
+  /** A later snapshot of everything but the `omitted` paths of databases, so that each of their rows has its file. */
+  otherFiles: z.object({ snapshot: snapshotId, omitted: z.array(volumePath).min(1) }).optional(),
+});
+export type CopySnapshots = z.infer<typeof copySnapshots>;
+
+/** Omits the other fields of a copy. The compiler demands every part here. */
+export const onlySnapshots = ({ snapshot, overlay, otherFiles }: CopySnapshots) =>
+  ({ snapshot, overlay, otherFiles }) satisfies Record<keyof CopySnapshots, unknown>;
 
 export const SAMPLE_SIZE = 32;
 

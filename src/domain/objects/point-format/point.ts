@@ -11,7 +11,7 @@ import {
   preparedBy,
   uncopiedData,
 } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
-import { blockCopy, contentSample, otherFiles, overlay, rootDirectory } from './copy-records.ts';
+import { blockCopy, contentSample, copySnapshots, rootDirectory } from './copy-records.ts';
 import { podGroup } from './pod-record.ts';
 
 /**
@@ -108,10 +108,7 @@ export type SourceVolume = z.infer<typeof sourceVolume>;
 export const resticCopy = z.object({
   /** Path below `antipode/volumes/`. */
   repository: z.string().regex(/^[a-z0-9][-a-z0-9.]*\/[a-z0-9][-a-z0-9.]*$/),
-  snapshot: z.string().regex(/^[0-9a-f]{64}$/),
-  /** Busy folders, or the log of a database's online backup. The database refuses to start from `snapshot` alone. */
-  overlay: overlay.optional(),
-  otherFiles: otherFiles.optional(),
+  ...copySnapshots.shape,
   /**
    * If later copies may add only a log to the files of `snapshot`: the digest of those that no log restores, when they
    * were read (epoch milliseconds), and how much log a recovery replays beyond the end of their backup.

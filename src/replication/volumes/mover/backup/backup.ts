@@ -13,6 +13,7 @@ import {
   keyOfRepository,
   REPOSITORY_MARKERS,
   snapshotKey,
+  snapshotsOf,
 } from '../../../../domain/data/mover/repository.ts';
 import type { SecondCopy } from '../../../../domain/data/mover/repository-health.ts';
 import { isReadWriteMany, isUnpinnedHostPath } from '../../../../domain/data/mover/source-node.ts';
@@ -187,7 +188,7 @@ export function backUp(
           };
     const isSame =
       result.isUnchanged === true &&
-      (parent?.restic.overlay ?? parent?.restic.otherFiles) === undefined &&
+      (parent === undefined || snapshotsOf(parent.restic).length === 1) &&
       isDeepStrictEqual(root, parent?.restic.root);
     if (isReused && survey.state !== undefined) waiting?.confirmed.add(survey.state);
     const { digest } = result;

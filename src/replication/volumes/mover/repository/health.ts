@@ -5,10 +5,11 @@
 
 import { type Instant, seconds } from '../../../../domain/base/time.ts';
 import { mayLackBlocks } from '../../../../domain/data/mover/block-copy.ts';
-import { type CopySnapshots, REPOSITORIES } from '../../../../domain/data/mover/repository.ts';
+import { REPOSITORIES } from '../../../../domain/data/mover/repository.ts';
 import type { RepositoryHealth } from '../../../../domain/data/mover/repository-health.ts';
 import { afterSlice, firstRotation, WHOLE } from '../../../../domain/data/mover/rotation.ts';
 import { type FailureReason, failure, type MoverFailure } from '../../../../domain/data/mover/task.ts';
+import type { CopySnapshots } from '../../../../domain/objects/point-format/copy-records.ts';
 import type { ResticCopy } from '../../../../domain/objects/point-format/point.ts';
 import { outcomeOf } from '../../../../system/request-outcome.ts';
 import { withinDeadline } from '../../../../system/runtime/deadline.ts';

@@ -50,16 +50,9 @@ import { conflictsWithOthers, hasNoRoom, isOutOfReach, mayGetNode } from './volu
 
 export function goalOf(staging: Staging): StagingGoal {
   const { restic, purpose, reread, claim, insteadOf, point, lastGood, isOnlyCopy, copiedAt } = staging;
-  const { snapshot, sameAs, overlay, otherFiles, bytes, sample, excludedPaths } = restic;
   return {
+    ...restic,
     purpose,
-    snapshot,
-    sameAs,
-    overlay,
-    otherFiles,
-    bytes,
-    sample,
-    excludedPaths,
     ...(insteadOf === undefined && { point: point.manifest.name }),
     lastGood,
     isOnlyCopy,

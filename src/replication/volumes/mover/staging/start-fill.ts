@@ -39,6 +39,7 @@ import { snapshotTimeoutOf } from '../../../../domain/data/volumes/snapshots.ts'
 import { namesPvc } from '../../../../domain/data/volumes/surviving-volume.ts';
 import { pvcNameFromKey } from '../../../../domain/data/volumes/unprotected.ts';
 import { HOST_LABEL, isSchedulableNode } from '../../../../domain/objects/nodes.ts';
+import { onlySnapshots } from '../../../../domain/objects/point-format/copy-records.ts';
 import { describeMissingKey, findKey } from '../../../../domain/objects/point-format/recovery-key.ts';
 import { getOne, listOf, patchOne } from '../../../../system/kube/requests.ts';
 import { NODES, PERSISTENT_VOLUMES, PODS } from '../../../../system/kube/resource-types.ts';
@@ -196,8 +197,7 @@ async function launch(
   const operation: RestoreOperation = {
     ...common,
     kind: base === snapshot && snapshotsOf(restic).length === 1 ? 'Compare' : 'Restore',
-    overlay: restic.overlay,
-    otherFiles: restic.otherFiles,
+    ...onlySnapshots(restic),
     root,
     base: base !== snapshot && isTiny(restic) ? undefined : base,
     held: heldState(evidence, base),
