@@ -1,7 +1,8 @@
-/** Lets a client tell the tar archive of a folder from a file that is a tar archive, so that it can name the download. */
+/** Joins the tar archive of a folder from several snapshots, and marks it so that a client can tell it from a file. */
 import { closing } from '../../system/runtime/disposal.ts';
 
 const BLOCK = 512;
+const padded = (size: number): number => Math.ceil(size / BLOCK) * BLOCK;
 
 /** A global pax header with a comment, as `git archive` writes. tar skips it. */
 export function folderMark(): Buffer {
@@ -21,18 +22,42 @@ export function folderMark(): Buffer {
 export const mayBeArchive = (head: Buffer): boolean =>
   head.toString('latin1', 257, 262) === 'ustar' || head.equals(Buffer.alloc(2 * BLOCK));
 
-/** tar stops at the two empty blocks that end an archive. Of two entries with one name, it extracts the later. */
-export async function* joinArchives(
-  first: AsyncIterable<Uint8Array>,
-  second: AsyncIterable<Uint8Array>,
-): AsyncIterable<Uint8Array> {
-  let held = Buffer.alloc(0);
-  for await (const chunk of first) {
-    const bytes = Buffer.concat([held, chunk]);
-    held = bytes.subarray(-2 * BLOCK);
-    yield bytes.subarray(0, -2 * BLOCK);
+/** Reads an entry's headers, as restic writes them. @returns undefined until they are complete */
+function entryAt(bytes: Buffer): { readonly path: string; readonly length: number } | undefined {
+  const field = (at: number, length: number) => bytes.toString('utf8', at, at + length).replace(/\0.*/s, '');
+  const sizeAt = (header: number): number => Number.parseInt(field(header + 124, 12), 8) || 0;
+  // A pax header comes first if the path or the size does not fit. Its records are `LENGTH KEY=VALUE\n`.
+  const start = field(156, 1) === 'x' ? BLOCK + padded(sizeAt(0)) : 0;
+  if (bytes.length < start + BLOCK) return undefined;
+  const pax = new Map<string, string>();
+  for (let at = BLOCK, length = 0; at < start; at += length || start) {
+    length = Number.parseInt(field(at, 20), 10) || 0;
+    const [, key = '', value = ''] = /^\d+ (path|size)=(.*)\n$/s.exec(field(at, length)) ?? [];
+    pax.set(key, value);
   }
-  yield* second;
+  const path = pax.get('path') ?? `${field(start + 345, 155)}/${field(start, 100)}`;
+  const size = Number(pax.get('size') ?? sizeAt(start));
+  return { path: path.replace(/^\/|\/$/g, ''), length: start + BLOCK + padded(size) };
+}
+
+type Part = { readonly bytes: AsyncIterable<Uint8Array>; readonly supplies: (path: string) => boolean };
+
+/** Keeps the entries that each archive supplies, and only one end mark. A single part is unchanged: it may be a file. */
+export async function* joinArchives(parts: readonly Part[]): AsyncIterable<Uint8Array> {
+  for (const { bytes, supplies } of parts) {
+    if (parts.length === 1) return yield* bytes;
+    let [rest, left, isKept] = [Buffer.alloc(0), 0, false];
+    for await (const chunk of bytes)
+      for (rest = Buffer.concat([rest, chunk]); rest.length > 0;) {
+        const entry = left === 0 ? entryAt(rest) : undefined;
+        if (entry !== undefined) [left, isKept] = [entry.length, entry.path !== '' && supplies(entry.path)];
+        if (left === 0) break;
+        const piece = rest.subarray(0, left);
+        [rest, left] = [rest.subarray(left), left - piece.length];
+        if (isKept) yield piece;
+      }
+  }
+  yield Buffer.alloc(2 * BLOCK);
 }
 
 /** Disposing of it stops the source. */

@@ -147,7 +147,7 @@ function snapshotWith(name: string, { snapshot, overlay, otherFiles }: CopySnaps
   return otherFiles && !isWithin(name, otherFiles.omitted) ? otherFiles.snapshot : snapshot;
 }
 
-/** A folder has a part in each snapshot that a path below it is taken from. The parts that overwrite come later. */
+/** A folder has a part in each snapshot that a path below it is taken from. */
 function partsOf(command: SnapshotRequest['command'], path: Buffer, source: FileSource, signal: AbortSignal) {
   const { readSnapshot, connection, snapshot, overlay, otherFiles } = source;
   const name = path.toString('utf8', 1);
@@ -155,15 +155,16 @@ function partsOf(command: SnapshotRequest['command'], path: Buffer, source: File
     (one) => name === '' || isWithin(one, [name]),
   );
   const needed = new Set([name, ...below].map((one) => snapshotWith(one, source)));
-  return [snapshot, otherFiles?.snapshot, overlay?.snapshot]
-    .filter((id) => id !== undefined && needed.has(id))
-    .map((id) => ({ id, bytes: readSnapshot({ connection, snapshot, overlay: id, command, path }, signal) }));
+  return [...needed].map((id) => ({
+    bytes: readSnapshot({ connection, snapshot, overlay: id, command, path }, signal),
+    supplies: (entry: string) => snapshotWith(entry, source) === id,
+  }));
 }
 
 async function* entriesOf(folder: Buffer, source: FileSource, signal: AbortSignal): AsyncIterable<TreeNode> {
-  for (const { id, bytes } of partsOf('tree', folder, source, signal))
+  for (const { bytes, supplies } of partsOf('tree', folder, source, signal))
     for await (const node of parseTree(bytes))
-      if (snapshotWith(posix.join(String(folder), String(node.name)).slice(1), source) === id) yield node;
+      if (supplies(posix.join(String(folder), String(node.name)).slice(1))) yield node;
 }
 
 const cleaned = (path: string): string => posix.resolve('/', path);
@@ -184,10 +185,7 @@ export async function* readFile(
   typed: string,
   signal: AbortSignal,
 ): AsyncIterable<Uint8Array> {
-  const dump = (path: Buffer) =>
-    partsOf('dump', path, source, signal)
-      .map(({ bytes }) => bytes)
-      .reduce(joinArchives);
+  const dump = (path: Buffer) => joinArchives(partsOf('dump', path, source, signal));
   {
     await using exact = await readExact(cleaned(typed), dump);
     if (exact !== undefined && !mayBeArchive(exact.head)) return yield* exact.all;

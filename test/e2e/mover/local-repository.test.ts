@@ -246,6 +246,8 @@ describe('downloads', () => {
       expect(String(await download(`data/${name}`))).toBe(content);
       expect(fs.readFileSync(join(unpacked, 'data', name), 'utf8')).toBe(content);
     }
+    for (const name of ['gone', 'app.db-wal', 'db/new'])
+      expect(fs.existsSync(join(unpacked, 'data', name))).toBe(false);
     expect(await names('/')).toEqual(['/data', '/more']);
     expect((await names('data')).slice(1100)).toEqual([
       '/data/added',
