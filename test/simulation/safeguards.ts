@@ -161,6 +161,10 @@ export const SAFEGUARDS: Record<string, Safeguard> = {
     description: "Starting the clients of a primary's Service after its StatefulSet",
     edits: [{ file: 'src/domain/graph/infer/service-names.ts', from: 'labels.length < 2', to: 'true' }],
   },
+  'frozen-labels': {
+    description: "Keeping members that have not joined out of their primary's Service",
+    edits: [{ file: 'src/recovery/startup/hold-clients.ts', from: "]: 'hold',", to: "]: 'other'," }],
+  },
   'join-at-end': {
     description: 'Joining the members whose clients an ending execution still holds',
     edits: [

@@ -48,8 +48,8 @@ const setupSchema = z.strictObject({
   database: z.enum(['none', 'cluster']).default('none'),
   /** With `operator`, each restored member starts as a primary, and any may win. Only stored sequences choose it. */
   election: z.enum(['fixed', 'operator']).default('fixed'),
-  /** With `admitted`, a NetworkPolicy admits all its clients, and a Deployment calls its leader. Only stored sequences choose it. */
-  clients: z.enum(['held', 'admitted']).default('held'),
+  /** With `admitted`, a NetworkPolicy admits all its clients, and a Deployment calls its leader. With `running`, a client elsewhere does so all the time instead. Only stored sequences choose it. */
+  clients: z.enum(['held', 'admitted', 'running']).default('held'),
   /** With `online`, its profile has the script `backup` instead of `hold`. With `logged`, that keeps its log. With `local`, it makes a local copy, and `hold` is the fallback. */
   backups: z.enum(['locked', 'online', 'logged', 'local']).default('locked'),
   /** In seconds. Default: one that the storage holds easily. */

@@ -1,7 +1,8 @@
 /**
  * Keeps clients and operators away from the members of a database until they have joined. Each member may start as a
  * primary, and a write that reached a second one would be lost. A NetworkPolicy does this, because an operator undoes
- * changes to its Services and labels.
+ * changes to its Services and labels. Another one may admit both, so the chart's joining-policy.yaml reads this one, and
+ * keeps the operator from labelling a member for its primary's Service.
  *
  * The policy's owner is a Job without Pods. Kubernetes deletes both at the Job's deadline, so a hold also ends if
  * Antipode is gone. Ending it earlier needs no permission to delete.

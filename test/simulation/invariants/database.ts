@@ -80,12 +80,14 @@ const MAX_HOLD_SECONDS = 10;
 function checkElection(world: World, replica: Member, stopwatch: Stopwatch): void {
   const { region, isRival, firstRow } = replica;
   const isReached = world.database.admitsClients(replica);
-  const hold = `clients cannot reach ${REPLICA} in ${region.name}`;
+  const hold = `clients cannot reach the database in ${region.name}`;
   const isIdle = world.faults.quietSeconds() > 0 && unfinished(world).length === 0;
-  world.judge('clients-held', isIdle && !isReached && stopwatch.secondsOf(hold) > MAX_HOLD_SECONDS && hold);
+  const primary = world.database.member(region, 'login', PRIMARY);
+  const isHeld = !isReached || primary?.isUnlabelled === true;
+  world.judge('clients-held', isIdle && isHeld && stopwatch.secondsOf(hold) > MAX_HOLD_SECONDS && hold);
   world.judge(
     'rival-reached',
-    (world.setup.clients === 'admitted' ? replica.hasMetClient : isRival && isReached) &&
+    (world.setup.clients === 'held' ? isRival && isReached : replica.hasMetClient) &&
       world.faults.quietSeconds() === Infinity &&
       `clients can write to the second primary ${REPLICA} in ${region.name}`,
   );
@@ -93,7 +95,6 @@ function checkElection(world: World, replica: Member, stopwatch: Stopwatch): voi
   const rivalry = `${REPLICA} in ${region.name} stays a second primary`;
   world.judge('rival-primary', stopwatch.secondsOf(rivalry) > MAX_RIVAL_SECONDS && rivalry);
   const isPlanned = unfinished(world).some(({ status }) => status?.plan?.move?.planned === true);
-  const primary = world.database.member(region, 'login', PRIMARY);
   world.judge(
     'replica-behind',
     isPlanned &&

@@ -3,13 +3,16 @@
  * of three real engines: a replica that is ahead never follows again (PostgreSQL), restored members must be introduced
  * (Redis Cluster), and a lock outlives its client (MongoDB). The primary labels its Pod for the Service `leader`.
  * With `election=operator`, a restored replica starts as a second primary, as that of a Redis operator does.
+ * With `clients=running`, it does so after any stop, and that operator reaches it and labels it for the Service too.
  */
+import { readFileSync } from 'node:fs';
+import { loadAll } from 'js-yaml';
 import { DETECT_SCRIPT } from '../../../src/domain/data/databases/built-in.ts';
 import type { MoverTask } from '../../../src/domain/data/mover/task.ts';
 import type { Disk, Files } from '../data/disk.ts';
 import type { ModelCluster } from '../kubernetes/cluster.ts';
 import { admits, reachesApiServer } from '../kubernetes/network-policy.ts';
-import type { Pod } from '../kubernetes/objects.ts';
+import { type Manifest, type Pod, Refusal } from '../kubernetes/objects.ts';
 import type { Container } from '../kubernetes/program.ts';
 import type { Setup } from '../sequence.ts';
 import { BUSY_VOLUME, PORT, workloadSpec } from './applications.ts';
@@ -55,14 +58,22 @@ const LOG_IDLE_MILLIS = 20 * 60_000;
 const DONE = 0;
 const KILLED = 137;
 
+/** Installs the chart's policy for members that have not joined. */
+export function installJoiningPolicy({ api }: ModelCluster): void {
+  const text = readFileSync('charts/antipode/templates/joining-policy.yaml', 'utf8')
+    .replaceAll('{{ $name }}', 'joining-members')
+    .replaceAll(/^ *(labels:|\{\{.*)$/gm, '');
+  for (const object of loadAll(text)) api.create(object as Manifest);
+}
+
 export function deployDatabase({ api }: ModelCluster, { clients }: Setup): void {
   const metadata = { namespace: 'login', name: 'leader' };
   for (const set of api.all('StatefulSet', 'login')) api.patch(set, { spec: { replicas: 2 } });
   const selector = { role: 'leader', ...(clients === 'admitted' && { app: 'web' }) };
   api.create({ kind: 'Service', metadata, spec: { selector, ports: [{ port: PORT }] } });
+  const spec = { podSelector: {}, policyTypes: ['Ingress'], ingress: [{}] };
+  if (clients !== 'held') api.create({ kind: 'NetworkPolicy', metadata, spec });
   if (clients === 'admitted') {
-    const spec = { podSelector: {}, policyTypes: ['Ingress'], ingress: [{}] };
-    api.create({ kind: 'NetworkPolicy', metadata, spec });
     const env = [{ name: 'DATABASE', value: `leader:${PORT}` }];
     const containers = [
       { name: 'main', image: CLIENT, env, envFrom: [{ configMapRef: { name: 'settings' } }] },
@@ -98,8 +109,10 @@ export interface Member {
   isLocked: boolean;
   /** It is a second primary, whose writes an election would discard. */
   isRival: boolean;
-  /** It has been one while the Deployment `CLIENT` ran. */
+  /** It has been one while the Deployment `CLIENT` ran, or while the Service `leader` sent a client to it. */
   hasMetClient?: boolean;
+  /** Its label for the Service `leader` was refused. */
+  isUnlabelled?: boolean;
   readonly firstRow: string | undefined;
   /** The backups that are running, with the times at which they started. */
   readonly backups: Set<{ readonly since: number }>;
@@ -177,7 +190,7 @@ export class ModelDatabase {
     for (const member of this.running(region)) member.hasMetClient ||= member.isRival;
   }
 
-  /** Its operator labels every member that calls itself a primary, so only the network keeps a client away. */
+  /** Its operator labels every member that calls itself a primary, so without the chart's policy only the network keeps a client away. */
   admitsClients({ region: { api }, container: { namespace, podName } }: Member): boolean {
     const pod = api.get('Pod', namespace, podName);
     if (pod === undefined) return false;
@@ -228,8 +241,9 @@ export class ModelDatabase {
       this.#world.setup.election === 'operator' &&
       namespace === 'login' &&
       podName === REPLICA &&
-      this.#strangers.has(disk);
+      (this.#strangers.has(disk) || (this.#world.setup.clients === 'running' && disk.files.size > 0));
     if (this.#world.setup.clients === 'admitted') this.noteClients(region);
+    if (this.#world.setup.clients === 'running' && member.isRival) this.#label(member);
     const whenWritable = (delay: number, work: () => void): void =>
       container.after(delay, () =>
         this.works(member) && !member.isLocked ? this.#write(member, work) : whenWritable(TICK_MILLIS, work),
@@ -240,11 +254,24 @@ export class ModelDatabase {
     };
     if (podName !== PRIMARY) return whenWritable(0, follow);
     this.#write(member, () => this.#world.truth.run(region, { ...container, after: whenWritable }));
-    whenWritable(TICK_MILLIS, () => {
-      const pod = region.api.get('Pod', namespace, podName);
-      if (pod !== undefined && reachesApiServer(region.api, pod))
-        region.api.patch(pod, { metadata: { labels: { role: 'leader' } } });
-    });
+    whenWritable(TICK_MILLIS, () => this.#label(member));
+  }
+
+  /** Puts a primary behind the Service `leader`, as soon as admission allows it. */
+  #label(member: Member): void {
+    const { region, container, isRival } = member;
+    const pod = region.api.get('Pod', container.namespace, container.podName);
+    if (pod === undefined || !reachesApiServer(region.api, pod)) return;
+    if (container.podName !== PRIMARY && !isRival) return;
+    try {
+      region.api.patch(pod, { metadata: { labels: { role: 'leader' } } });
+      member.hasMetClient ||= isRival && this.admitsClients(member);
+    } catch (error) {
+      if (!(error instanceof Refusal)) throw error;
+      member.isUnlabelled = true;
+      return container.after(TICK_MILLIS, () => this.#label(member));
+    }
+    member.isUnlabelled = false;
   }
 
   #catchUp({ region, container, disk }: Member): void {

@@ -16,7 +16,7 @@ import type { Application, Setup } from '../sequence.ts';
 import { ADD_ON, ModelAddOn } from './add-on.ts';
 import { runDuties } from './add-on-duties.ts';
 import { APPLICATION_IMAGE, applicationNamed, CACHE_IMAGE, runningWorkloads } from './applications.ts';
-import { CLIENT, ModelDatabase } from './database.ts';
+import { CLIENT, installJoiningPolicy, ModelDatabase } from './database.ts';
 import { Departures } from './departures.ts';
 import { type Dns, modelDns } from './dns.ts';
 import { Faults } from './faults.ts';
@@ -289,6 +289,7 @@ export class World implements Surroundings {
       storageType: setup.storage,
       volumesPerNode: setup.volumesPerNode,
     });
+    if (setup.database === 'cluster' && setup.election === 'operator') installJoiningPolicy(cluster);
     cluster.api.onChange(({ object }) => {
       const application = applicationNamed(object.metadata.namespace);
       if (application !== undefined) truth.observe(cluster, application);

@@ -154,9 +154,10 @@ const restartApplication: FenceStep['work'] = async (fence, context, signal) => 
     if (preparing !== undefined) return preparing;
   }
   const withCopies = async (sets: readonly KubeObject[]): Promise<StartContext> => {
-    if (!sets.some((set) => membersIn(expectedPods(set), start).some(canFollow))) return start;
-    const volumes = (await openIfPrompt(context, signal))?.captured.volumes;
-    return { ...start, copies: copiesAtStop(volumes, context) };
+    // The store may be down, so it is asked only if a Pod's spec shows such a database.
+    const isShown = sets.some((set) => membersIn(expectedPods(set), start).some(canFollow));
+    const point = isShown ? await openIfPrompt(context, signal) : context.cache.point.opened;
+    return { ...start, copies: copiesAtStop(point?.captured.volumes, context) };
   };
   if (!start.memory.has('unfenced')) {
     await keepPrimaries({ stopped: await own(PVCS) }, { ...start, isOverdue: age >= limit }, signal);

@@ -17,7 +17,7 @@ interface Match {
 }
 
 interface Policy {
-  readonly paramKind?: object;
+  readonly paramKind?: { readonly kind: string };
   readonly matchConstraints: Match;
   readonly matchConditions?: readonly { expression: string }[];
   readonly variables?: readonly { name: string; expression: string }[];
@@ -33,6 +33,7 @@ interface Binding {
   readonly policyName: string;
   readonly validationActions: readonly string[];
   readonly matchResources?: Match;
+  readonly paramRef?: { readonly selector: LabelSelector; readonly parameterNotFoundAction: string };
 }
 
 interface Attempt {
@@ -67,7 +68,8 @@ export class AdmissionPolicies {
         const policy = this.#storage.get('ValidatingAdmissionPolicy', '', binding.policyName)?.spec as
           | Policy
           | undefined;
-        if (policy?.paramKind !== undefined) throw new NotModelled('admission policies with parameters');
+        if (policy?.paramKind !== undefined && binding.paramRef?.parameterNotFoundAction !== 'Allow')
+          throw new NotModelled('admission policies with required parameters');
         return policy !== undefined && binding.validationActions.includes('Deny')
           ? [{ name, binding, policy }]
           : [];
@@ -77,13 +79,15 @@ export class AdmissionPolicies {
   /** @throws Refusal */
   admit(attempt: Attempt): void {
     this.#holdForSuccessor(attempt);
-    for (const { name: bindingName, binding, policy } of this.#enforced) {
-      if (
-        !this.#matches(policy.matchConstraints, attempt) ||
-        !this.#matches(binding.matchResources ?? {}, attempt)
+    const checks = this.#enforced
+      .filter(({ binding, policy }) =>
+        [policy.matchConstraints, binding.matchResources ?? {}].every((one) => this.#matches(one, attempt)),
       )
-        continue;
-      const evaluate = this.#evaluator(policy, attempt);
+      .flatMap((one) =>
+        this.#parameters(one.policy, one.binding, attempt).map((params) => ({ ...one, params })),
+      );
+    for (const { name: bindingName, binding, policy, params } of checks) {
+      const evaluate = this.#evaluator(policy, attempt, params);
       if (policy.matchConditions?.some(({ expression }) => evaluate(expression) !== true)) continue;
       const broken = policy.validations?.find(({ expression }) => evaluate(expression) !== true);
       if (broken === undefined) continue;
@@ -105,7 +109,15 @@ export class AdmissionPolicies {
     }
   }
 
-  /** Stands for the chart's policy `successors`, which has parameters. test/e2e/mover/misplaced.test.ts tests the real one. */
+  /** Only those that a selector finds in the request's namespace are modelled. */
+  #parameters({ paramKind }: Policy, { paramRef }: Binding, { object }: Attempt): (ApiObject | null)[] {
+    if (paramKind === undefined) return [null];
+    return this.#storage
+      .all(paramKind.kind, namespaceOf(object))
+      .filter(({ metadata }) => selects(paramRef?.selector, metadata.labels));
+  }
+
+  /** Stands for the chart's policy `successors`. test/e2e/mover/misplaced.test.ts tests the real one. */
   #holdForSuccessor({ operation, object }: Attempt): void {
     if (operation !== 'CREATE' || !is('PersistentVolumeClaim', object)) return;
     const { namespace, name } = object.metadata;
@@ -139,6 +151,7 @@ export class AdmissionPolicies {
   #evaluator(
     policy: Policy,
     { operation, object, old, user, isDryRun = false }: Attempt,
+    params: ApiObject | null,
   ): (expression: string) => unknown {
     const { name, namespace = '' } = object.metadata;
     const context = {
@@ -146,6 +159,7 @@ export class AdmissionPolicies {
       oldObject: celValue(old ?? null),
       namespaceObject: this.#storage.get('Namespace', '', namespace) ?? null,
       request: { operation, name, namespace, dryRun: isDryRun, userInfo: { username: user, groups: [] } },
+      params: celValue(params),
       variables: {},
     };
     const evaluate = (expression: string): unknown => this.#cel.evaluate(expression, context);
