@@ -45,6 +45,8 @@ const busyState = (staged: KubeObject, pod: KubeObject, lacksTask: boolean): Sta
 });
 const busy = (phase: string, metadata = {}, lacksTask = false) =>
   busyState(object(), object(metadata, { status: { phase } }), lacksTask);
+const onLostNode = (state: StagingState) => ({ ...state, isNodeLost: true });
+const deleted = busy('Running', { deletionTimestamp: ago(0) });
 const marked = (claimRef: object, phase: string, holds = 'new', age = 0) =>
   object(
     { annotations: { [HOLDS]: holds, [HANDOVER_ANNOTATION]: ago(age) } },
@@ -75,6 +77,8 @@ test.each<[string, StagingState, string, string?]>([
   ['a failed Pod', busy('Failed'), 'RecordResult'],
   ['a deleted Pod', busy('Failed', { deletionTimestamp: ago(1) }), 'AwaitPodDeletion'],
   ['a Pod on a lost node', busy('Running', { deletionTimestamp: ago(3) }), 'Replace'],
+  ['a running Pod whose node is lost', onLostNode(busy('Running')), 'AwaitResult', 'DeletePod'],
+  ['a deleted Pod whose node is lost', onLostNode(deleted), 'AwaitPodDeletion', 'Replace'],
   ['a marked volume', handOverStage(marked(STAGED, 'Bound'), object()), 'ReportTaken', 'DeleteClaim'],
   ['a deleted PVC', unclaimed(STAGED, 'Bound'), 'ReportTaken', 'AwaitController'],
   ['a released volume', unclaimed(STAGED, 'Released'), 'ReportTaken', 'Reserve'],
@@ -85,6 +89,11 @@ test.each<[string, StagingState, string, string?]>([
 ])('the next action of a refresh and of a hand-over, with %s', (_, state, refresh, handOver = refresh) => {
   expect(nextAction(state, goalFor('Refresh'), NOW).kind).toBe(refresh);
   expect(nextAction(state, goalFor('HandOver'), NOW).kind).toBe(handOver);
+});
+
+test('a hand-over waits for a lost node while the store is down', () => {
+  const goal = { ...goalFor('HandOver'), isStoreDown: true };
+  expect(nextAction(onLostNode(deleted), goal, NOW).kind).toBe('AwaitPodDeletion');
 });
 
 test.for([

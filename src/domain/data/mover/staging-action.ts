@@ -202,10 +202,13 @@ function whenIdle(state: IdleState, goal: StagingGoal, now: Instant): StagingAct
 
 function whenBusy(state: BusyState, goal: StagingGoal, now: Instant): StagingAction {
   const { staged, pod } = state;
+  // An execution does not wait for the node to return, unless it has no store to fill another volume from.
+  const isLost = state.isNodeLost === true && goal.purpose !== 'Refresh' && goal.isStoreDown !== true;
   if (state.kind === 'PodTerminating')
-    return (ageOf(pod.metadata.deletionTimestamp, now) ?? 0) > STUCK_AFTER
+    return isLost || (ageOf(pod.metadata.deletionTimestamp, now) ?? 0) > STUCK_AFTER
       ? { kind: 'Replace', staged, because: 'its last mover Pod is stuck on a lost node' }
       : { kind: 'AwaitPodDeletion' };
+  if (isLost) return { ...state, kind: 'DeletePod', message: 'the node of its mover Pod is lost' };
   if (isComparisonSkipped(staged.metadata.annotations, goal))
     return { ...state, kind: 'DeletePod', message: 'stopping the comparison of its pre-filled volume' };
   if (state.kind !== 'PodEnded' && delaysHandOver(staged, goal))

@@ -17,7 +17,7 @@ import { isWaitingPod, type PodRun, podState } from './pod.ts';
 import { evidenceOf } from './volume-evidence.ts';
 
 /** A mover Pod has the volume. */
-export type BusyState = PodRun & { readonly staged: KubeObject };
+export type BusyState = PodRun & { readonly staged: KubeObject; readonly isNodeLost?: boolean };
 
 /** The staging PVC has no Pod, or one that is `waiting` for a task from this process. */
 export type IdleState = { readonly staged: KubeObject; readonly waiting?: KubeObject | undefined } & (

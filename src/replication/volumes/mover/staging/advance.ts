@@ -47,7 +47,7 @@ import {
 } from './staging.ts';
 import type { Staging } from './staging-request.ts';
 import { startFill } from './start-fill.ts';
-import { stopAwaitingNode, stopAwaitingRoom } from './volume-reach.ts';
+import { isOnLostNode, stopAwaitingNode, stopAwaitingRoom } from './volume-reach.ts';
 import { awaitAnswer, followFiller, mayHaveStaleMount } from './waiting-filler.ts';
 
 export type Outcome =
@@ -129,7 +129,7 @@ async function observeClaim(
     const isUnbound = (run?.kind === 'PodStarting' || run?.kind === 'PodOverdue') && !hasVolume(staged);
     const because = isUnbound ? await whyUnsuitable(staged, undefined, staging, signal) : undefined;
     if (because !== undefined) return { kind: 'Unsuitable', staged, because, waiting: pod };
-    if (run !== undefined) return { ...run, staged };
+    if (run !== undefined) return { ...run, staged, isNodeLost: await isOnLostNode(pod, region, signal) };
   }
   const volume = await volumeOfClaim(staged, region, signal);
   if (pod !== undefined && mayHaveStaleMount(pod, volume, staging))

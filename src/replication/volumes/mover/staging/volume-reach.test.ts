@@ -10,7 +10,7 @@ import { PODS, PVCS } from '../../../../system/kube/resource-types.ts';
 import { ownerMetadataFor } from '../../kinds.ts';
 import { goalOf, whyUnsuitable } from './staging.ts';
 import type { Staging } from './staging-request.ts';
-import { stopAwaitingNode } from './volume-reach.ts';
+import { isOnLostNode, stopAwaitingNode } from './volume-reach.ts';
 
 const { signal } = new AbortController();
 
@@ -57,3 +57,22 @@ test('a volume in an empty zone is kept until the node for its Pod is overdue, a
   expect(await after(3)).toEqual([1, undefined, 'StartPod']);
   expect(await after(4)).toEqual([0, expect.stringContaining('no node'), 'SetAside']);
 });
+
+test.for([
+  ['False', 'Unknown', true],
+  ['False', 'True', false],
+  ['True', 'True', false],
+] as const)(
+  'a running Pod with Ready=%s on a node with Ready=%s is lost: %s',
+  async ([own, node, isLost]) => {
+    const memory = memoryCluster('eu-north', { '': ['Node'] });
+    const ready = (status: string) => ({ conditions: [{ type: 'Ready', status }] });
+    memory.put(anObject('Node', 'a', { status: ready(node) }));
+    const pod = anObject('Pod', 'antipode-data/db', {
+      spec: { nodeName: 'a' },
+      status: { phase: 'Running', ...ready(own) },
+    });
+
+    expect(await isOnLostNode(pod, memory.cluster, signal)).toBe(isLost);
+  },
+);

@@ -13,7 +13,7 @@ import {
   toRfc3339,
 } from '../../../../domain/base/time.ts';
 import { afterUnscheduled, HOLDS_ANNOTATION } from '../../../../domain/data/mover/fill-journal.ts';
-import { isWaitingPod } from '../../../../domain/data/mover/pod.ts';
+import { isWaitingPod, podState } from '../../../../domain/data/mover/pod.ts';
 import { isSuccessor, requestedBytes } from '../../../../domain/data/mover/staging-size.ts';
 import { type BusyState, isStagedClaim } from '../../../../domain/data/mover/staging-state.ts';
 import { isUnschedulable, nodeOf } from '../../../../domain/data/startup/misplaced.ts';
@@ -33,9 +33,9 @@ import {
 import { snapshotTimeoutOf } from '../../../../domain/data/volumes/snapshots.ts';
 import { namesPvc } from '../../../../domain/data/volumes/surviving-volume.ts';
 import { pvcNameFromKey } from '../../../../domain/data/volumes/unprotected.ts';
-import { isSchedulableNode } from '../../../../domain/objects/nodes.ts';
+import { isReady, isSchedulableNode } from '../../../../domain/objects/nodes.ts';
 import { MOVER_NAMESPACE } from '../../../../domain/objects/own-names.ts';
-import { isScheduled } from '../../../../domain/objects/status.ts';
+import { conditionOf, isScheduled } from '../../../../domain/objects/status.ts';
 import { storageClassOf } from '../../../../domain/objects/storage-class.ts';
 import { getOne, listOf, patchOne, removeOne } from '../../../../system/kube/requests.ts';
 import {
@@ -204,6 +204,13 @@ export async function stopAwaitingNode(
   }
   await removeOne(region, pod, signal);
   return true;
+}
+
+/** The status of a Pod there still says that it runs, but the node controller marks it as unready. @throws KubeError */
+export async function isOnLostNode(pod: KubeObject, region: Staging['region'], signal: AbortSignal) {
+  if (podState(pod).kind !== 'running' || isReady(pod)) return false;
+  const node = await getOne(region, NODES, { name: nodeOf(pod) ?? '' }, signal);
+  return node !== undefined && conditionOf(node, 'Ready')?.status === 'Unknown';
 }
 
 const affinityOf = (volume: KubeObject | undefined): unknown => at(volume, 'spec', 'nodeAffinity');
