@@ -6,7 +6,7 @@ import { seconds } from '../../domain/base/time.ts';
 import { orderOf } from '../../domain/executions/fencing/orders.ts';
 import type { PointManifest } from '../../domain/objects/point-format/point.ts';
 import { findAgent, newToken } from '../../recovery/fencing/agent-mailbox.ts';
-import { readMarker, type Verification } from '../../replication/points/ownership-marker.ts';
+import { readMarker } from '../../replication/points/ownership-marker.ts';
 import type { ScenarioName } from '../../replication/scenario.ts';
 import type { Store } from '../../system/store/store.ts';
 import type { CliContext } from '../context.ts';
@@ -16,19 +16,19 @@ import type { StoredPoint } from './stored-points.ts';
 const STORE_TIMEOUT = seconds(5);
 
 /**
- * The cluster that the point's installation has last captured in that region, and its access rules. A move's final point,
- * and one that is not verified yet, do not name them. @param points newest first. @throws StoreError
+ * The UID of the cluster that the point's installation has last captured in that region. A move's final point, and one
+ * that is not verified yet, do not name it. @param points newest first. @throws StoreError
  */
-export async function lastVerification(
+export async function clusterOf(
   { sourceRegion, objective }: PointManifest,
   points: readonly StoredPoint[],
   store: Store,
   signal: AbortSignal,
-): Promise<Verification | undefined> {
+): Promise<string | undefined> {
   for (const one of points) {
     if (one.sourceRegion !== sourceRegion || one.objective !== objective) continue;
-    const verified = (await readMarker(store, one.name, signal))?.verified;
-    if ((verified?.sourceCluster ?? verified?.sourceRules) !== undefined) return verified;
+    const cluster = (await readMarker(store, one.name, signal))?.verified?.sourceCluster;
+    if (cluster !== undefined) return cluster;
   }
   return undefined;
 }

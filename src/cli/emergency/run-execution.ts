@@ -8,7 +8,7 @@ import { type ExecutionDeps, standaloneDeps } from '../../controllers/dr-executi
 import { createHookRuns, HOOKS_DEADLINE } from '../../controllers/dr-execution/running/hook-runs.ts';
 import { platformReads } from '../../controllers/shared-controllers.ts';
 import { type Clock, seconds } from '../../domain/base/time.ts';
-import { OPEN_TO_ALL, type RegionAccess } from '../../domain/records/access/grant.ts';
+import { OPEN_TO_ALL } from '../../domain/records/access/grant.ts';
 import type { Outside } from '../../outside/outside.ts';
 import { externalDnsPublisher } from '../../recovery/dns/external-dns.ts';
 import type { OpenPoint, Regions } from '../../replication/engine.ts';
@@ -40,8 +40,6 @@ export interface EmergencyDeps extends Pick<ExecutionDeps, 'agentPings' | 'isReh
   readonly target: Cluster;
   /** Named after its context. Undefined if it does not answer, or must be left alone. */
   readonly source: Cluster | undefined;
-  /** They confine the final capture, as they did the operator's. */
-  readonly sourceRules: RegionAccess;
   readonly point: OpenPoint;
   readonly store: Store;
   /** The same store as mover Pods reach it. */
@@ -55,6 +53,7 @@ export interface EmergencyDeps extends Pick<ExecutionDeps, 'agentPings' | 'isReh
 }
 
 const RETRY_DELAY = seconds(2);
+export const WITHOUT_RULES = 'the recovery point does not record which objects the scenario may read';
 
 const ignore = (): void => undefined;
 
@@ -92,11 +91,13 @@ export async function runExecution(key: Key, deps: EmergencyDeps, signal: AbortS
 const isTransient = (error: unknown): error is KubeError =>
   error instanceof KubeError && !isRejection(error) && error.code !== 'Conflict';
 
-function executionDeps(deps: EmergencyDeps): Omit<ExecutionDeps, 'hooks' | 'lifetime'> {
+export function executionDeps(deps: EmergencyDeps): Omit<ExecutionDeps, 'hooks' | 'lifetime'> {
   const { objective, target, source, point, store, place, secrets, clock, random, log, outside } = deps;
-  const { objective: objectiveUid, name, sourceRegion, scenarioRecord: record } = point.manifest;
-  const [{ sourceRules: rules }, { scenario: owner }] = [deps, point.manifest];
-  const grant = rules && { region: sourceRegion, namespace: owner.namespace, rules };
+  const { objective: objectiveUid, name, scenario: owner, sourceRegion } = point.manifest;
+  const { scenarioRecord: record } = point.manifest;
+  // The user's credentials reach other teams' objects, so the final capture keeps the rules that the point has signed.
+  const rules = record?.sourceRules ?? [];
+  const grant = rules !== 'open' && { region: sourceRegion, namespace: owner.namespace, rules };
   const confined = (from: Regions): Regions =>
     grant ? { ...from, source: confinedCluster(from.source, grant, [scenarioLabel(owner)]) } : from;
   const regions = [target, source && { ...source, name: sourceRegion }];
@@ -139,8 +140,10 @@ function executionDeps(deps: EmergencyDeps): Omit<ExecutionDeps, 'hooks' | 'life
     engine: (spec) => {
       const { engine } = engines.of(spec);
       // The final capture must record the whole scenario, and the one that runs here lacks its DNS records.
-      const capture: typeof engine.capture = (scenario, used, from, signal) =>
-        engine.capture({ ...scenario, record }, used, confined(from), signal);
+      const capture: typeof engine.capture = async (scenario, used, from, signal) =>
+        record?.sourceRules === undefined
+          ? { kind: 'incomplete', messages: [WITHOUT_RULES] }
+          : engine.capture({ ...scenario, record }, used, confined(from), signal);
       return { ...engine, capture };
     },
     restorer: (spec) => engines.of(spec).restorer,

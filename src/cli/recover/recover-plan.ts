@@ -39,8 +39,8 @@ import {
   RESTART_HINT,
   type Successor,
 } from '../emergency/journal.ts';
-import { lastVerification, pingAgent } from '../emergency/order-fence.ts';
-import type { EmergencyDeps } from '../emergency/run-execution.ts';
+import { clusterOf, pingAgent } from '../emergency/order-fence.ts';
+import { type EmergencyDeps, WITHOUT_RULES } from '../emergency/run-execution.ts';
 import { openStoredPoint, storedPoints } from '../emergency/stored-points.ts';
 import { loadScenarioFile } from '../input/scenario-file.ts';
 import { span } from '../output/durations.ts';
@@ -139,8 +139,7 @@ export async function prepareRecovery(
   const owner = await readOwnerRecord(store, scenario, signal);
   const { confirmedAt } = await withConfirmation({ name, digest: point.digest }, store, signal);
   const leavesSource = isRehearsal || last?.status.phase === 'Succeeded';
-  const verified = isRehearsal ? undefined : await lastVerification(point.manifest, points, store, signal);
-  const { sourceCluster, sourceRules } = verified ?? {};
+  const sourceCluster = isRehearsal ? undefined : await clusterOf(point.manifest, points, store, signal);
   const [found, pinged] = await Promise.all([
     leavesSource ? undefined : findSource(point, options, cli),
     !leavesSource && sourceCluster !== undefined && pingAgent(opened, sourceCluster, cli),
@@ -148,7 +147,7 @@ export async function prepareRecovery(
   const isSelfFencing = pinged === true;
   const unordered = typeof pinged === 'string' ? `. Nor can it be ordered to fence itself: ${pinged}` : '';
   const reached = ({ name: context, server }: Cluster): string =>
-    `${sourceRegion} answers as context ${context} (${server}): the application's Pods there are stopped first. Its last writes are copied, unless you named a point`;
+    `${sourceRegion} answers as context ${context} (${server}): the application's Pods there are stopped first. Its last writes are ${scenarioRecord?.sourceRules ? 'copied, unless you named a point' : `not copied, because ${WITHOUT_RULES}`}`;
   const unreached = (why: string): string =>
     isSelfFencing
       ? `${sourceRegion} is ordered to fence itself, and its last writes are lost: ${why}. If it is still serving but does not answer through the bucket, both regions will run the application (split-brain risk)`
@@ -156,7 +155,6 @@ export async function prepareRecovery(
   return {
     isRehearsal,
     sourceCluster,
-    sourceRules,
     source: typeof found === 'string' ? undefined : found,
     scenario: point.manifest.scenario,
     context: cluster.name,

@@ -6,7 +6,6 @@ import { z } from 'zod';
 import { moveRecord } from '../../api/move-record.ts';
 import { ownerRecord } from '../../api/owner-record.ts';
 import { boundedName } from '../../api/ownership.ts';
-import { access } from '../../api/v1alpha1/access.ts';
 import { ALL_SCENARIOS } from '../../api/v1alpha1/dr-execution-group.ts';
 import { REPOSITORY_MARKERS, repositoryPrefix } from '../../domain/data/mover/repository.ts';
 import { repositoryHealth, UNKNOWN_HEALTH } from '../../domain/data/mover/repository-health.ts';
@@ -56,8 +55,6 @@ export const verification = z.object({
   at: z.iso.datetime(),
   digest: z.string(),
   sourceCluster: z.string().optional(),
-  /** The access rules that confined the capture. Absent if the region was open to the scenario. */
-  sourceRules: access.readonly().optional(),
 });
 
 export const RECORDS = {

@@ -25,6 +25,7 @@ import { PODS } from './resource-types.ts';
 export const sharedClient = (cluster: Cluster): Cluster => cluster.confinement?.shared ?? cluster;
 
 export const grantOf = (cluster: Cluster): Grant | undefined => cluster.confinement?.grant;
+export const rulesOf = (cluster: Cluster): Grant['rules'] | 'open' => grantOf(cluster)?.rules ?? 'open';
 
 /** @throws KubeError 'Forbidden' if there is a denial */
 export function enforce(denial: Denial | undefined, { name }: Pick<Cluster, 'name'>): void {

@@ -20,6 +20,7 @@ import { captureObstacle } from '../../../recovery/pvc-restore/unsettled.ts';
 import type { OpenPoint } from '../../../replication/engine.ts';
 import { summaryOf } from '../../../replication/points/list.ts';
 import { withRunningTemplates } from '../../../replication/points/point-to-restore.ts';
+import { rulesOf } from '../../../system/kube/confined-cluster.ts';
 import { outcomeOf } from '../../../system/request-outcome.ts';
 import { cancelRead, readInBackground } from '../../background-read.ts';
 import { unlessDamaged } from '../../departure-point.ts';
@@ -119,7 +120,7 @@ async function takeFinalCapture(
   const obstacle = await captureObstacle({ cluster, scenario }, { ...side, isRestoreKnown }, signal);
   if (obstacle !== undefined) return { kind: 'failed', message: obstacle };
   const { acceptedSpec, placement, recoveryPoints: listed = [] } = status;
-  const record = acceptedSpec && { spec: acceptedSpec, placement };
+  const record = acceptedSpec && { spec: acceptedSpec, placement, sourceRules: rulesOf(cluster) };
   const engine = deps.engine(plannedSpec(world));
   const stored = deps.points(plannedSpec(world));
   const inStore = inStoreOf(world.acceptedSpec, world.plan.store);

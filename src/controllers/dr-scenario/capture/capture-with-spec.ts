@@ -15,7 +15,7 @@ import { captureObstacle, UnsettledRestoreError } from '../../../recovery/pvc-re
 import type { CaptureResult, PublishedPoint } from '../../../replication/engine.ts';
 import { NewestKeyMissingError, summaryOf } from '../../../replication/points/list.ts';
 import { readClusterUid } from '../../../system/kube/cluster-uid.ts';
-import { grantOf } from '../../../system/kube/confined-cluster.ts';
+import { rulesOf } from '../../../system/kube/confined-cluster.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
 import { unlessForbidden } from '../../../system/kube/requests.ts';
 import { ScenarioTooLargeError } from '../../../system/memory/size-limits.ts';
@@ -100,7 +100,8 @@ async function captureAndVerify(
   const pruneInput = { inputs, scenario, spec, engine, objective: deps.objective };
   const prune = (verifiedPoint?: PublishedPoint, vanished?: Judgement) =>
     storedAfterPrune({ ...pruneInput, vanished }, verifiedPoint && summaryOf(verifiedPoint), signal);
-  const record = { spec: written, placement: inputs.parsed.status.placement };
+  const { placement } = inputs.parsed.status;
+  const record = { spec: written, placement, sourceRules: rulesOf(access.cluster) };
   const subject = { ...scenario, record, verified: recoveryPoint?.digest };
   const result = await engine.capture(subject, spec, regions, signal).catch((error: unknown) => {
     if (error instanceof StoreError && error.code === 'StoreFull') return { kind: 'full', error } as const;
@@ -135,11 +136,12 @@ async function captureAndVerify(
   };
   const vanished = await holdOnMassDeletion(point.manifest, { ...comparison, ...elsewhere }, signal);
   // An objective cluster that has lost its status would not know that this point lacks the deleted objects.
-  if (lossesIn(vanished).length === 0) {
-    const sourceRules = grantOf(access.cluster)?.rules;
-    const verified = { at: toRfc3339(verifiedAt), digest: point.digest, sourceCluster, sourceRules };
-    await points.recordVerification(point.manifest.name, verified, signal);
-  }
+  if (lossesIn(vanished).length === 0)
+    await points.recordVerification(
+      point.manifest.name,
+      { at: toRfc3339(verifiedAt), digest: point.digest, sourceCluster },
+      signal,
+    );
   const stored = await prune(point, vanished);
   const copiedBefore = inputs.parsed.status.recoveryPoint?.claimsWithData ?? 0;
   const isInitialCopy = (summaryOf(point).claimsWithData ?? 0) > copiedBefore;

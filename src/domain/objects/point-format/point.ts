@@ -5,6 +5,7 @@
 import { z } from 'zod';
 import { textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
+import { access } from '../../../api/v1alpha1/access.ts';
 import {
   consistency,
   METHOD_NAMES,
@@ -260,6 +261,8 @@ const scenarioRecord = z.object({
   spec: z.record(z.string(), z.unknown()),
   /** Its `status.placement`, if the application has moved. */
   placement: z.record(z.string(), z.unknown()).optional(),
+  /** The access rules that confined the capture, or `open` if none did. Absent up to 0.5.0, which allows nothing. */
+  sourceRules: z.union([z.literal('open'), access.readonly()]).optional(),
 });
 export type ScenarioRecord = z.infer<typeof scenarioRecord>;
 
