@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { makePoint, shop } from '../../../test/e2e/store/support.ts';
 import { fileOf, run } from '../../../test/support/cli/program.ts';
+import { scenarioSpec } from '../../../test/support/dr-execution/world.ts';
 import { manualClock } from '../../../test/support/manual-clock.ts';
 import { memoryCluster } from '../../../test/support/memory-cluster.ts';
 import { plannedMove } from '../../../test/support/moves.ts';
@@ -14,6 +15,7 @@ import { directoryStore } from '../../../test/support/store/directory-store.ts';
 import { withoutKey } from '../../../test/support/store/keyring.ts';
 import { SCENARIO_LABEL, scenarioLabel } from '../../api/ownership.ts';
 import { drExecutionSpec } from '../../api/v1alpha1/dr-execution.ts';
+import { store as storeSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
 import { MASS_DELETION_MARKER } from '../../domain/data/points/source-losses.ts';
 import { AGENT_SECRET, MOVER_NAMESPACE, regionalCopyPrefix } from '../../domain/objects/own-names.ts';
 import { systemOutside } from '../../outside/system-outside.ts';
@@ -194,6 +196,33 @@ test.each([
   expect(await prepareRecovery(request, { ...options, rehearsal: !isReal }, cli)).toMatchObject({
     sourceCluster: isReal ? 'uid' : undefined,
   });
+});
+
+test.each([
+  ['a workload identity', undefined, undefined],
+  ['a key', 'user', 'bucket'],
+])('with a file that names no store, movers with %s get the credentials: %s', async (_, given, recorded) => {
+  const { signal } = new AbortController();
+  const home = await mkdtemp(join(tmpdir(), 'antipode-identity-'));
+  onTestFinished(() => rm(home, { recursive: true }));
+  const store = withoutKey(directoryStore(home));
+  const inBucket = (credentialsSecret?: string) => ({ s3: { bucket: 'points', credentialsSecret } });
+  const spec = { ...scenarioSpec, replication: { store: inBucket(recorded) } };
+  await makePoint(store, 0, 'value', signal, { manifest: { scenarioRecord: { spec } } });
+  const { cluster } = memoryCluster('eu-north', { '': ['Namespace', 'Secret'] });
+  const files: Record<string, string> = fileOf({});
+  const cli: Partial<CliContext> = { signal, clock: manualClock(), read: async (path) => files[path] };
+  const place = storeSpec.parse(inBucket('user'));
+  const opened = { store, spec: place, secrets: async () => undefined, agentPings: new Map() };
+  const options = { journalNamespace: 'antipode-system', filename: 'new.yaml', rehearsal: true };
+
+  const recovery = await prepareRecovery(
+    { scenario: shop, opened, cluster },
+    options as RecoverOptions,
+    cli as CliContext,
+  );
+
+  expect(recovery).toMatchObject({ place: { s3: { bucket: 'points', credentialsSecret: given } } });
 });
 
 const REGIONAL_COPY = {

@@ -9,6 +9,7 @@ import { counted, firstFew } from '../../domain/base/first-few.ts';
 import type { Instant } from '../../domain/base/time.ts';
 import { objectsIn } from '../../domain/data/platform/needs.ts';
 import { currentAsOf } from '../../domain/data/points/point-age.ts';
+import { inStoreOf } from '../../domain/data/points/point-data.ts';
 import { hasDeletionMarker, MASS_DELETION_MARKER } from '../../domain/data/points/source-losses.ts';
 import { type EmergencyFacts, isCurrent } from '../../domain/executions/fencing/emergency.ts';
 import { storedWarnings } from '../../domain/executions/ownership/stored.ts';
@@ -18,6 +19,7 @@ import { specRejections } from '../../domain/executions/protection/validate-spec
 import { unswitchedHostNotes } from '../../domain/graph/dns/unswitched-hosts.ts';
 import { AGENT_SECRET, MOVER_NAMESPACE, regionalCopyPrefix } from '../../domain/objects/own-names.ts';
 import { bucketOf, withBucketFields } from '../../domain/objects/point-format/store-url.ts';
+import { storeFor } from '../../domain/records/scenario/defaults.ts';
 import { replicatorsOf } from '../../domain/records/scenario/replicator-subjects.ts';
 import { oriented, reversedSpec } from '../../domain/records/scenario/reverse-replication.ts';
 import { readFence } from '../../recovery/fencing/fence.ts';
@@ -213,15 +215,19 @@ async function specOf(
   { read }: CliContext,
 ): Promise<DRScenarioSpec | string> {
   const { name, scenario, scenarioRecord } = manifest;
+  const recorded = drScenarioSpec.safeParse(scenarioRecord?.spec).data;
   if (filename === undefined)
     return (
-      drScenarioSpec.safeParse(scenarioRecord?.spec).data ??
+      recorded ??
       `recovery point ${name} does not include a DRScenario that this version can read: pass the scenario's YAML with -f FILE`
     );
   const file = await loadScenarioFile(filename, scenario, read);
   if (file.kind === 'invalid') return file.message;
   const [rejection] = specRejections(file.spec);
-  return rejection === undefined ? file.spec : `${filename}: ${rejection.message}`;
+  if (rejection !== undefined) return `${filename}: ${rejection.message}`;
+  // A file without a store means the installation's, which only the point records.
+  const store = storeFor(file.spec.replication.store, { bucket: recorded?.replication.store });
+  return typeof store === 'string' ? file.spec : inStoreOf(file.spec, store);
 }
 
 /** Mover Pods get the user's credentials only if they have no identity of their own. */
