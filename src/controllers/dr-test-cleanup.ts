@@ -20,7 +20,7 @@ import { removeOne } from '../system/kube/requests.ts';
 import { EXECUTIONS, SCENARIOS } from '../system/kube/resource-types.ts';
 import type { Deps } from './deps.ts';
 import { scenarioOfStep } from './dr-execution/group/members.ts';
-import { executionsOf, executionView, moveSince } from './executions.ts';
+import { executionsOf, executionView, startedSince } from './executions.ts';
 
 interface DrTestCleanupDeps extends Deps<'cachedObjective' | 'objectiveUid' | 'log' | 'clock'> {
   readonly clusters: Clusters;
@@ -129,7 +129,7 @@ async function fateOf(
   let hasScenario = false;
   for (const scenario of scenarios) {
     // The application needs the capacity that its copy takes.
-    if (moveSince(status, await executionsOf(scenario, cachedObjective, signal)) !== undefined)
+    if (startedSince(status, await executionsOf(scenario, cachedObjective, signal)) !== undefined)
       return 'leftover';
     hasScenario ||= (await cachedObjective.get(SCENARIOS, scenario, signal)) !== undefined;
   }

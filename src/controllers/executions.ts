@@ -8,7 +8,7 @@ import {
 import { parseResource } from '../api/v1alpha1/parse.ts';
 import { storedExecution } from '../api/v1alpha1/stored.ts';
 import { hasEnded } from '../domain/records/journal/ended.ts';
-import { isPlannedMove, moves } from '../domain/records/journal/plan-kind.ts';
+import { isPlannedMove, MOVES } from '../domain/records/journal/plan-kind.ts';
 import type { PointUse } from '../replication/kept-points.ts';
 import type { ScenarioName } from '../replication/scenario.ts';
 import type { Cluster } from '../system/kube/cluster.ts';
@@ -16,6 +16,8 @@ import { EXECUTIONS } from '../system/kube/resource-types.ts';
 
 /** Marks scheduled DR tests. */
 export const SCHEDULED_LABEL = 'antipode.dev/scheduled';
+export const isScheduledTest = (object: KubeObject): boolean =>
+  object.metadata.labels?.[SCHEDULED_LABEL] === 'true' && storedExecution(object).spec?.kind === 'Test';
 
 export interface ExecutionView {
   readonly name: string;
@@ -48,9 +50,8 @@ export async function executionsOf(
 export function executionView(object: KubeObject): readonly ExecutionView[] {
   const parsed = parseResource(object, drExecutionKind);
   if (parsed.kind === 'invalid') return [];
-  const { name, labels } = object.metadata;
   const { spec, status } = parsed;
-  return [{ name, isScheduled: labels?.[SCHEDULED_LABEL] === 'true', spec, status }];
+  return [{ name: object.metadata.name, isScheduled: isScheduledTest(object), spec, status }];
 }
 
 /** Determines which of the available points the unfinished executions need. */
@@ -71,9 +72,10 @@ export function pointsUsedBy(executions: readonly ExecutionView[], offered: read
   return { inUse, offered: new Set(offered), undecided };
 }
 
-/** Finds a move that started after the execution with this status. */
-export const moveSince = (
+/** Finds an execution of these kinds that started after the one with this status. */
+export const startedSince = (
   { startedAt = '' }: DRExecutionStatus,
   others: readonly ExecutionView[],
+  kinds = MOVES,
 ): ExecutionView | undefined =>
-  others.find(({ spec, status }) => moves(spec.kind) && (status.startedAt ?? '') >= startedAt);
+  others.find(({ spec, status }) => kinds.includes(spec.kind) && (status.startedAt ?? '') >= startedAt);

@@ -28,7 +28,7 @@ import type { Cluster } from '../../system/kube/cluster.ts';
 import type { Key } from '../../system/kube/controller/reconciler.ts';
 import { EXECUTIONS, REGIONS, SCENARIOS } from '../../system/kube/resource-types.ts';
 import { RELEASE_SERIES } from '../../system/version.ts';
-import { type ExecutionView, executionsOf, moveSince } from '../executions.ts';
+import { type ExecutionView, executionsOf, isScheduledTest, startedSince } from '../executions.ts';
 import { hasFinalizer, isGone } from '../resources.ts';
 import { messagesOf } from './kinds/messages.ts';
 
@@ -150,12 +150,16 @@ async function effectiveScenario(
     return { kind: 'abandoned', reason: 'OtherVersion', message };
   }
   // Workloads restored into a region that the application is leaving would run in both regions.
-  const failover = isMove(plan)
-    ? undefined
-    : moveSince(execution.status, await otherExecutionsOf(execution, objective, signal))?.name;
+  const others = isMove(plan) ? [] : await otherExecutionsOf(execution, objective, signal);
+  const failover = startedSince(execution.status, others)?.name;
   if (failover !== undefined) {
     const message = `DRExecution ${failover} is moving the application: ${messages.overtaken(steps, plan)}`;
     return { kind: 'abandoned', reason: 'FailoverBegan', message };
+  }
+  const requested = isScheduledTest(execution.object) && startedSince(execution.status, others, ['Test']);
+  if (requested) {
+    const message = `DRExecution ${requested.name} takes precedence: ${messages.overtaken(steps, plan)}`;
+    return { kind: 'abandoned', reason: 'TestPostponed', message };
   }
   // A move keeps the direction in which it was planned.
   const { acceptedSpec: written, placement, vanished, volumes, proven } = found.status;

@@ -238,9 +238,9 @@ const startTimeOf = ({ status: { startedAt, finishedAt } }: ExecutionView): stri
  * The newest execution, and the RPO and RTO that the newest successful failover achieved.
  */
 function lastExecution(inputs: ScenarioInputs, before: DRScenarioStatus) {
-  // A requested capture must not hide a move that is running or has failed.
+  // A requested capture, or a scheduled test that has not started, must not hide a move that is running or has failed.
   const ordered = inputs.executions
-    .filter(({ spec }) => hasSteps(spec.kind))
+    .filter(({ spec, status, isScheduled }) => hasSteps(spec.kind) && (!isScheduled || status.startedAt))
     .toSorted((a, b) => startTimeOf(a).localeCompare(startTimeOf(b)));
   const last = ordered.at(-1);
   // A failed execution also has a report, but it achieved no RPO or RTO.

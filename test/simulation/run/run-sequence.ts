@@ -1,4 +1,5 @@
 /** Runs one sequence in a new world: the setup, the steps, and the checks that follow the end of all faults. */
+import { SCHEDULED_LABEL } from '../../../src/controllers/executions.ts';
 import { textAt } from '../../../src/api/fields.ts';
 import type { Outcome } from '../actions/action.ts';
 import { APPLICATION_ACTIONS, deployApplication } from '../actions/applications.ts';
@@ -144,6 +145,23 @@ const DIRECTIVES: Readonly<Record<string, Directive>> = {
     await world.until(200, () => !world.faults.has('exec denied'));
     await world.until(120, isGreen);
     world.judge('not-protected-again', !isGreen() && 'no capture has followed the permission');
+  },
+  /** A run is too short for the schedule. Waits until the test has started or ended. */
+  'scheduled-test': async (world, [key = '']) => {
+    const [namespace = '', scenario = ''] = key.split('/');
+    const metadata = { namespace, name: 'scheduled', labels: { [SCHEDULED_LABEL]: 'true' } };
+    world.objective.api.create({ kind: 'DRExecution', metadata, spec: { scenario, kind: 'Test' } });
+    await world.until(60, () => unfinished(world).every(({ status }) => status?.phase === 'Running'), 0.05);
+  },
+  /** The scheduled test has yielded, and every other execution has succeeded. */
+  'expect-postponed': async (world) => {
+    await world.until(600, () => unfinished(world).length === 0);
+    const wrong = executions(world).find(({ metadata, status }) =>
+      metadata.name === 'scheduled'
+        ? !status?.conditions?.some(({ reason }) => reason === 'TestPostponed')
+        : status?.phase !== 'Succeeded',
+    );
+    world.judge('human-needed', wrong && `${wrong.metadata.name}: ${wrong.status?.message}`);
   },
   'expect-proven': async (world) => {
     await world.until(600, () => unfinished(world).length === 0);

@@ -19,6 +19,7 @@ import { oriented, reversalOf } from '../../../domain/records/scenario/reverse-r
 import { listPublishedRecords } from '../../../recovery/dns/external-dns.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
 import { orError } from '../../../system/runtime/deadline.ts';
+import { isScheduledTest } from '../../executions.ts';
 import { knownPoints, readPointObjects } from '../../recovery-point/known-points.ts';
 import type { Cache } from '../cache.ts';
 import type { ExecutionDeps } from '../deps.ts';
@@ -147,6 +148,7 @@ export async function gatherAdmission(
       spec: execution.spec,
       namespace: execution.namespace,
       automatic: isAutomatic(execution.object),
+      isScheduled: isScheduledTest(execution.object),
       resumes: execution.object.metadata.annotations?.[RESUMES_ANNOTATION],
       scenario: scenario && {
         ...scenarioFactsOf(scenario, others, { ...execution.spec, name: execution.name }),

@@ -6,8 +6,9 @@ import { createDrTestSlots } from './wait-for-turn.ts';
 function aTest(name: string, isScheduled: boolean) {
   const { execution } = worldOf([]);
   const labels = { [SCHEDULED_LABEL]: String(isScheduled) };
-  const object = { ...execution.object, metadata: { ...execution.object.metadata, name, labels } };
-  return { ...execution, name, object, spec: { ...execution.spec, kind: 'Test' as const } };
+  const spec = { ...execution.spec, kind: 'Test' as const };
+  const object = { ...execution.object, metadata: { ...execution.object.metadata, name, labels }, spec };
+  return { ...execution, name, object, spec };
 }
 
 test('scheduled DR tests run a few at a time, and a manual one never waits', () => {

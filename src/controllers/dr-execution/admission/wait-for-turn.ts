@@ -8,7 +8,7 @@ import { recoveringScenarios, verdictsOf } from '../../../domain/executions/fail
 import { activeRegionOf } from '../../../domain/records/scenario/facts.ts';
 import { awaitedScenario } from '../../../domain/views/region/awaited.ts';
 import { keyText } from '../../../system/kube/controller/reconciler.ts';
-import { SCHEDULED_LABEL } from '../../executions.ts';
+import { isScheduledTest } from '../../executions.ts';
 import type { Waiting } from '../decide.ts';
 import type { ExecutionDeps } from '../deps.ts';
 import type { Execution } from '../gather.ts';
@@ -25,8 +25,7 @@ export function createDrTestSlots() {
     /** Takes a slot unless the execution already has one. @returns the reason to wait, or undefined to proceed */
     take: (execution: Execution): Waiting | undefined => {
       const name = keyText(execution);
-      const isScheduled = execution.object.metadata.labels?.[SCHEDULED_LABEL] === 'true';
-      if (isScheduled && running.size >= MAX_CONCURRENT_TESTS && !running.has(name))
+      if (isScheduledTest(execution.object) && running.size >= MAX_CONCURRENT_TESTS && !running.has(name))
         return {
           kind: 'waiting',
           reason: 'OtherTestsRunning',

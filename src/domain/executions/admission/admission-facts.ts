@@ -81,6 +81,7 @@ export interface AdmissionFacts {
   /** That of the scenario, for commands in messages. */
   readonly namespace?: string | undefined;
   readonly automatic: boolean;
+  readonly isScheduled?: boolean;
   /** The name of the failed automatic failover that it continues. */
   readonly resumes?: string | undefined;
   /** Undefined when there is no scenario of that name. */

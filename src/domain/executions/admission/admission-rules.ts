@@ -54,6 +54,7 @@ const failover: Scope = ({ asked }) => asked.kind === 'Failover';
 const manualFailover: Scope = (request) => failover(request) && !request.automatic;
 const switchover: Scope = ({ asked }) => asked.kind === 'Switchover';
 const restore: Scope = ({ asked }) => asked.kind === 'Restore';
+const defaultTest: Scope = ({ isScheduled = false, spec }) => isScheduled && !spec.verification.every;
 
 export const ADMISSION_RULES: readonly Rule[] = [
   // A duplicate request must not move the application back. The direction is undecided while a move runs.
@@ -64,6 +65,7 @@ export const ADMISSION_RULES: readonly Rule[] = [
   { appliesTo: switchover, check: returnIsConfirmed },
   { appliesTo: failover, check: returnIsNeeded, needs: ['health', 'history'] },
 
+  { appliesTo: defaultTest, check: noOutage },
   // An automatic failover waits for `recoveryRegionCanTakeOver` instead.
   { appliesTo: (request) => !request.automatic, check: clustersAreKnown },
 
@@ -154,6 +156,12 @@ function returnIsNeeded(request: AdmissionCase): Result {
   const isNeeded =
     request.automatic || request.source.verdict === 'Failed' || request.unfinished !== undefined;
   return isNeeded ? undefined : returnIsConfirmed(request);
+}
+
+/** The test may have been queued since before the outage, in which failovers need the capacity. */
+function noOutage({ source, recovery }: AdmissionCase): Result {
+  const isOut = [source, recovery].some(({ verdict }) => verdict === 'Unreachable' || verdict === 'Failed');
+  return violation('TestPostponed', isOut ? 'no weekly DR test starts while a region is down' : undefined);
 }
 
 /** A failover does not need its source, which may be why it was started. */

@@ -40,6 +40,26 @@ describe('admit', () => {
     expect(admit(facts())).toMatchObject({ kind: 'admitted', point: { name: 'p2' } });
   });
 
+  test.each([
+    ['a weekly test', 'Failed', 'Healthy', true, undefined, 'TestPostponed'],
+    ['a weekly test', 'Healthy', 'Unreachable', true, undefined, 'TestPostponed'],
+    ['a weekly test', 'Degraded', 'Healthy', true, undefined, 'admitted'],
+    ['a test from verification.every', 'Failed', 'Healthy', true, '24h', 'admitted'],
+    ["a user's test", 'Failed', 'Healthy', false, undefined, 'admitted'],
+  ] as const)('decides %s from a %s to a %s region', (_, from, to, isScheduled, every, expected) => {
+    const admission = admit(
+      facts({
+        spec: { ...facts().spec, kind: 'Test' },
+        isScheduled,
+        scenario: withSpec({ ...spec, verification: { ...spec.verification, every } }),
+        source: { ...facts().source, verdict: from },
+        recovery: { ...facts().recovery, verdict: to },
+      }),
+    );
+
+    expect(admission.kind === 'refused' ? admission.rule : admission.kind).toBe(expected);
+  });
+
   test('chooses latest by sequence, even if clock skew gave an older point a later timestamp', () => {
     const points = [
       { ...older, sequence: 2 },

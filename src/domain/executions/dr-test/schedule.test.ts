@@ -99,6 +99,13 @@ describe('by default', () => {
     expect(startsWithin(6 * 24, { status: { ...protectedSince(0), proven } })).toEqual([]);
   });
 
+  it('repeats a postponed test within a day, and expects no result from it', () => {
+    const executions = [{ ...aTest(0, 'uid', 'TestPostponed'), isScheduled: true }];
+
+    expect(startsWithin(26, { executions })).toHaveLength(1);
+    expect(expectedInterval(testScheduleOf(specWith(), {}), executions)).toBeUndefined();
+  });
+
   const calls = [{ namespace: 'auth', evidence: 'AUTH_URL' }];
   const vault = {
     claim: 'PersistentVolumeClaim/shop/vault',

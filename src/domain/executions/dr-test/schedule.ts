@@ -69,6 +69,9 @@ function whyNotByDefault(spec: DRScenarioSpec, status: Status): string | undefin
     : `the application needs the namespace ${firstFew(needed, 3)}, which its own test does not restore. Run kubectl dr region test, or set spec.verification.every if it starts without that`;
 }
 
+const hadItsTurn = ({ status }: TestView): boolean =>
+  status.conditions?.some(({ reason }) => reason === 'TestPostponed') !== true;
+
 /** Explains the schedule while no test has passed. Undefined if the user has turned it off. */
 export function describeSchedule(schedule: TestSchedule): string | undefined {
   const state = 'no DR test has passed yet';
@@ -92,7 +95,7 @@ export function expectedInterval(
     isScheduled === true &&
     finishedAt !== undefined &&
     !conditions.some(({ reason }) => reason === 'NothingRan');
-  return schedule.kind === 'requested' || executions.some(counts) ? schedule.every : undefined;
+  return schedule.kind === 'requested' || executions.filter(hadItsTurn).some(counts) ? schedule.every : undefined;
 }
 
 export interface ScheduleFacts {
@@ -129,7 +132,7 @@ function dueSlot(
 ): number | undefined {
   const { every } = schedule;
   const ageOf = (time = ''): number => elapsed(fromRfc3339(time) ?? instant(-Infinity), now);
-  const sinceLast = ageOf(testsOf(executions, scenarioUid)[0]?.status.startedAt);
+  const sinceLast = ageOf(testsOf(executions, scenarioUid).find(hadItsTurn)?.status.startedAt);
   if (schedule.kind === 'requested') return sinceLast < every ? undefined : Math.floor(now / every) * every;
   const intoSlot = millis((now - schedule.timeOfDay) % DAY);
   const isSettled = status.rpoHistory !== undefined && ageOf(status.rpoHistory.since) >= HOUR;

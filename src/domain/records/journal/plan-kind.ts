@@ -90,7 +90,7 @@ export const isPlannedMove = (kind: Kind): boolean => kind === 'Switchover' || k
 
 /**
  * The kinds of running execution that block each kind. A Failover does not wait for a Restore or a Test: both yield
- * to it, and may be stuck on the failed region. A Test blocks only other Tests.
+ * to it, and may be stuck on the failed region. A Test blocks only other Tests, and a scheduled one yields to them.
  */
 const BLOCKED_BY: Readonly<Record<Kind, readonly Kind[]>> = {
   Capture: [],
@@ -108,8 +108,9 @@ export const blocks =
   (other: {
     readonly spec: { readonly kind: Kind };
     readonly status: Pick<DRExecutionStatus, 'phase'>;
+    readonly isScheduled?: boolean;
   }): boolean =>
-    other.status.phase === 'Running' && BLOCKED_BY[kind].includes(other.spec.kind);
+    other.status.phase === 'Running' && !other.isScheduled && BLOCKED_BY[kind].includes(other.spec.kind);
 
 /** Whether `control.moveNames` can have an effect. A group passes it on to its members. */
 export const takesDnsApproval = ({
