@@ -5,7 +5,7 @@ import { memoryCluster } from '../../../test/support/memory-cluster.ts';
 import { directoryStore } from '../../../test/support/store/directory-store.ts';
 import { withTestKey } from '../../../test/support/store/keyring.ts';
 import { agentConfig } from '../../api/fence-agent.ts';
-import { parseJson, textAt } from '../../api/fields.ts';
+import { fieldsAt, parseJson, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { instant, seconds } from '../../domain/base/time.ts';
 import { isUnanswered, type Ping } from '../../domain/executions/fencing/orders.ts';
@@ -58,7 +58,7 @@ function supervised(scenarios: readonly KubeObject[], abilities: Partial<Store> 
     const { reachable: status, ...rest } = health;
     const lastTransitionTime = '2026-01-01T00:00:00Z';
     const reachable = { type: 'Reachable', status, reason: 'Checked', message: '', lastTransitionTime };
-    const metadata = { name: region };
+    const metadata = { name: region, creationTimestamp: lastTransitionTime };
     return {
       apiVersion: 'antipode.dev/v1alpha1',
       kind: 'RegionHealth',
@@ -66,6 +66,12 @@ function supervised(scenarios: readonly KubeObject[], abilities: Partial<Store> 
       status: { ...rest, conditions: [reachable] },
     };
   };
+  const twins: { name: string; creationTimestamp: string; absent?: true }[] = [];
+  const twinOf = ({ absent, ...metadata }: (typeof twins)[number]): KubeObject => ({
+    ...regionHealth(),
+    metadata,
+    status: { ...fieldsAt(regionHealth(), 'status'), absent },
+  });
   let count = 0;
   const agentPings = new Map<string, Ping>();
   const executions: KubeObject[] = [];
@@ -74,7 +80,7 @@ function supervised(scenarios: readonly KubeObject[], abilities: Partial<Store> 
     conditions,
     agentStore: store,
     agentPings,
-    watched: { regions: () => [regionHealth()], scenarios: () => scenarios, executions: () => executions },
+    watched: { regions: () => [regionHealth(), ...twins.map(twinOf)], scenarios: () => scenarios, executions: () => executions },
     clusters: { region: () => ({ kind: 'available', cluster: inRegion.cluster }) },
     place: { azure: { account: 'backups', container: 'points', credentialsSecret: 'own' } },
     stores: { at: ({ filesystem }) => (filesystem ? directoryStore('/nonexistent') : store) },
@@ -85,10 +91,10 @@ function supervised(scenarios: readonly KubeObject[], abilities: Partial<Store> 
     agentConfig.safeParse(
       parseJson(atob(textAt(inRegion.all({ group: '', kind: 'Secret' })[0], 'data', 'config') ?? '')),
     ).data;
-  const check = async (after = 0): Promise<string | undefined> => {
+  const check = async (after = 0, name = region): Promise<string | undefined> => {
     await clock.advance(seconds(after));
-    await reconcile({ name: region }, signal);
-    return conditions.get(region)?.reason;
+    await reconcile({ name }, signal);
+    return conditions.get(name)?.reason;
   };
   const answer = async (): Promise<void> => {
     const { cluster, key, term } = agentConfig.parse(config());
@@ -98,7 +104,7 @@ function supervised(scenarios: readonly KubeObject[], abilities: Partial<Store> 
   };
   const isSilent = async (): Promise<boolean> =>
     isUnanswered(agentPings.get('first'), (await findAgent(store, 'first', signal))?.report, clock.tick());
-  return { health, files, inRegion, executions, config, check, answer, isSilent };
+  return { health, twins, files, inRegion, executions, config, check, answer, isSilent };
 }
 
 async function watching() {
@@ -108,6 +114,16 @@ async function watching() {
   expect(await world.check()).toBe('AgentWatching');
   return world;
 }
+
+test('only the oldest of the regions that name one cluster gets its agent', async () => {
+  const { twins, check, config } = await watching();
+  const before = config();
+  twins.push({ name: 'again', creationTimestamp: '2026-02-01T00:00:00Z' });
+  twins.push({ name: 'disconnected', creationTimestamp: '2025-01-01T00:00:00Z', absent: true });
+
+  expect([await check(0, 'again'), await check(60)]).toEqual(['AgentUnchecked', 'AgentWatching']);
+  expect(config()).toEqual(before);
+});
 
 test.each([
   ['no scenario', [], undefined],

@@ -14,6 +14,7 @@ import { storedExecution } from '../../api/v1alpha1/stored.ts';
 import { findCondition } from '../../domain/base/conditions.ts';
 import { between, minutes, seconds, type Tick } from '../../domain/base/time.ts';
 import { MAX_AGENT_SILENCE } from '../../domain/executions/fencing/orders.ts';
+import { oldestRegionOf } from '../../domain/executions/health/cluster-identity.ts';
 import { AGENT_SECRET } from '../../domain/objects/own-names.ts';
 import { withBucketFields } from '../../domain/objects/point-format/store-url.ts';
 import {
@@ -119,6 +120,9 @@ async function check(
   const { clusterUid: cluster, verdict } = status;
   if (status.absent) return MISSING;
   if (cluster === undefined) return undefined;
+  const owner = oldestRegionOf(cluster, deps.watched.regions());
+  if (owner !== region)
+    return lacking('AgentUnchecked', `the cluster's fence agent serves the region ${owner}: use only one of them`);
   const access = deps.clusters.region(region);
   const isReachable =
     findCondition(status.conditions, 'Reachable')?.status === 'True' && status.otherClusterUid === undefined;

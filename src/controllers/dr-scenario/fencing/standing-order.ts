@@ -130,7 +130,7 @@ async function synchronize(
       result = resultFor(report, wanted.order);
       // A silent agent's confirmation may be of a fence that is long gone.
       if (!isAnswering && result?.state === 'Fenced') result = undefined;
-    } else if (stored !== undefined) {
+    } else if (stored !== undefined && (stored.move.left.region === region || isDeleted)) {
       const move = { ...stored.move, closedAt: undefined };
       if (region === unseen) await mailbox.order({ ...stored, move, token: undefined }, signal);
       else await mailbox.withdraw(label, signal);

@@ -1,6 +1,6 @@
 /** Which cluster a region is known to be, and how a user accepts another one. Pure. */
 
-import { textAt } from '../../../api/fields.ts';
+import { at, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 
 /** On a RegionHealth: the UID of the kube-system namespace of the cluster that a user has accepted as the region. */
@@ -15,6 +15,13 @@ export const acceptedClusterUid = ({ metadata }: KubeObject): string | undefined
  */
 export const knownClusterUid = (region: KubeObject): string | undefined =>
   acceptedClusterUid(region) ?? textAt(region, 'status', 'clusterUid');
+
+/** A cluster has one fence agent, which knows one region name: that of the oldest RegionHealth for the cluster. */
+export const oldestRegionOf = (cluster: string, regions: readonly KubeObject[]): string | undefined =>
+  regions
+    .filter((one) => textAt(one, 'status', 'clusterUid') === cluster && !at(one, 'status', 'absent'))
+    .map(({ metadata: { creationTimestamp = '', name } }) => ({ name, order: creationTimestamp + name }))
+    .toSorted((a, b) => a.order.localeCompare(b.order))[0]?.name;
 
 /** @param found the UID of the cluster that answers */
 export const describeWrongCluster = (region: string, found: string): string =>
