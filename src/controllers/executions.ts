@@ -7,6 +7,7 @@ import {
 } from '../api/v1alpha1/dr-execution.ts';
 import { parseResource } from '../api/v1alpha1/parse.ts';
 import { storedExecution } from '../api/v1alpha1/stored.ts';
+import type { TestView } from '../domain/executions/dr-test/results.ts';
 import { hasEnded } from '../domain/records/journal/ended.ts';
 import { isPlannedMove, MOVES } from '../domain/records/journal/plan-kind.ts';
 import type { PointUse } from '../replication/kept-points.ts';
@@ -19,12 +20,8 @@ export const SCHEDULED_LABEL = 'antipode.dev/scheduled';
 export const isScheduledTest = (object: KubeObject): boolean =>
   object.metadata.labels?.[SCHEDULED_LABEL] === 'true' && storedExecution(object).spec?.kind === 'Test';
 
-export interface ExecutionView {
-  readonly name: string;
-  /** False or absent for an execution that a user or a region failure started. */
-  readonly isScheduled?: boolean;
+export interface ExecutionView extends TestView {
   readonly spec: DRExecutionSpec;
-  readonly status: DRExecutionStatus;
 }
 
 /** Whether the execution is moving the application or is about to. A Restore in the active region blocks nothing. */

@@ -20,11 +20,10 @@ import { createCluster, type RenewableCluster } from '../system/kube/client/clus
 import type { Connection } from '../system/kube/client/kubeconfig.ts';
 import type { Cluster } from '../system/kube/cluster.ts';
 import { clusterUid } from '../system/kube/cluster-uid.ts';
-import { RUN_DEADLINE, runController } from '../system/kube/controller/controller-loop.ts';
+import { type Controller, RUN_DEADLINE, runController } from '../system/kube/controller/controller-loop.ts';
 import { createEventRecorder } from '../system/kube/controller/event-recorder.ts';
 import { type Leadership, runAsLeader } from '../system/kube/controller/leader-election.ts';
 import { leaseLock } from '../system/kube/controller/lease-lock.ts';
-import type { Reconcile } from '../system/kube/controller/reconciler.ts';
 import { createWorkQueue, RETRY_BACKOFF, type WorkQueue } from '../system/kube/controller/work-queue.ts';
 import { unobservedClient } from '../system/kube/observers.ts';
 import { startRegionClusters } from '../system/kube/regions/region-clusters.ts';
@@ -141,10 +140,7 @@ interface Running extends Ambient, Pick<ShardDeps, 'election' | 'guard' | 'quit'
   readonly loginSources: LoginSources;
 }
 
-interface Loop extends WorkerPool {
-  readonly queue: WorkQueue;
-  readonly reconcile: Reconcile;
-}
+type Loop = WorkerPool & Pick<Controller, 'queue' | 'reconcile'>;
 
 /** @throws before a status is written that would lose fields. A missing CRD is being uninstalled. */
 async function requireOwnCrds(objective: Cluster, signal: AbortSignal): Promise<void> {

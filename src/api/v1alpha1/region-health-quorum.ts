@@ -116,9 +116,7 @@ export const zoneStatus = z.object({
 
 export const observation = z.object({
   observer: nonEmptyText(253).describe('Name of the observer.'),
-  sequence: z
-    .int()
-    .describe('Increases with every observation. Readers measure staleness with their own clocks.'),
+  sequence: sharedView.shape.sequence,
   verdict: verdict.describe("This observer's verdict."),
   controlPlaneReachable: z.boolean().describe('Whether the observer reached the API server.'),
   message: messageText.describe('Explanation of the verdict.'),

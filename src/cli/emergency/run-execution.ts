@@ -4,7 +4,7 @@ import { setMaxListeners } from 'node:events';
 import { scenarioLabel } from '../../api/ownership.ts';
 import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
 import { drExecutionReconciler } from '../../controllers/dr-execution/controller.ts';
-import { type ExecutionDeps, standaloneDeps } from '../../controllers/dr-execution/deps.ts';
+import { type ExecutionDeps, ignore, standaloneDeps } from '../../controllers/dr-execution/deps.ts';
 import { createHookRuns, HOOKS_DEADLINE } from '../../controllers/dr-execution/running/hook-runs.ts';
 import { platformReads } from '../../controllers/shared-controllers.ts';
 import { type Clock, seconds } from '../../domain/base/time.ts';
@@ -54,8 +54,6 @@ export interface EmergencyDeps extends Pick<ExecutionDeps, 'agentPings' | 'isReh
 
 const RETRY_DELAY = seconds(2);
 export const WITHOUT_RULES = 'the recovery point does not record which objects the scenario may read';
-
-const ignore = (): void => undefined;
 
 /** Resolves when the execution has ended. @throws KubeError if retrying cannot help, or the signal's reason */
 export async function runExecution(key: Key, deps: EmergencyDeps, signal: AbortSignal): Promise<void> {

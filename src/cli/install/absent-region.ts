@@ -29,10 +29,12 @@ export function withKnownName(
     : site;
 }
 
-interface Known {
+export interface Known {
+  /** All RegionHealths. */
   readonly registered: readonly KubeObject[];
   /** The connected regions that the command does not name. */
   readonly otherRegions: readonly string[];
+  /** The applications that `antipode recover` has brought into the source. */
   readonly recovered: readonly Successor[];
 }
 

@@ -11,10 +11,10 @@ import { covers, writtenRules } from '../../domain/records/access/grant.ts';
 import { listOf } from '../../system/kube/requests.ts';
 import { NODES } from '../../system/kube/resource-types.ts';
 import type { CliContext } from '../context.ts';
-import { listSuccessors, type Successor } from '../emergency/journal.ts';
+import { listSuccessors } from '../emergency/journal.ts';
 import type { RegionOptions } from '../region/options.ts';
 import { regionSpec } from '../region/spec.ts';
-import { isAbsent, isConnectedTo, planAbsent, withKnownName } from './absent-region.ts';
+import { isAbsent, isConnectedTo, type Known, planAbsent, withKnownName } from './absent-region.ts';
 import { policyOf, rulesFor, type Users, withAdministrators } from './access.ts';
 import { bucketIn, givenBucket, readGiven, withStore } from './bucket.ts';
 import { InstallError } from './error.ts';
@@ -56,7 +56,7 @@ export interface PlannedRegion {
   readonly spec: Fields;
 }
 
-export interface Plan {
+export interface Plan extends Known {
   readonly operator: PlannedRelease;
   /** In the order of an upgrade: the CRDs and the operator, then the movers that read, then the one that writes. */
   readonly releases: readonly PlannedRelease[];
@@ -66,14 +66,8 @@ export interface Plan {
   readonly recoveryName: string;
   /** The RegionHealth to create for it then. */
   readonly absentRegion: KubeObject | undefined;
-  /** The applications that `antipode recover` has brought into the source. */
-  readonly recovered: readonly Successor[];
   /** The source comes first. */
   readonly regions: readonly PlannedRegion[];
-  /** The connected regions that the command does not name. */
-  readonly otherRegions: readonly string[];
-  /** All RegionHealths. */
-  readonly registered: readonly KubeObject[];
   readonly scenarios: readonly KubeObject[];
   /** The installation's bucket. Undefined if its store is a PVC. */
   readonly store: StoreSpec | undefined;

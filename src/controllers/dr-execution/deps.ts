@@ -88,7 +88,7 @@ export const standaloneDeps = (objective: Cluster, clock: Clock) =>
     probePullSecret: undefined,
   }) satisfies Partial<ExecutionDeps>;
 
-const ignore = (): undefined => undefined;
+export const ignore = (): undefined => undefined;
 
 type Confined = 'clusters' | keyof Services | 'store';
 

@@ -9,7 +9,6 @@ import { millis, parseDuration } from '../../domain/base/time.ts';
 import { asHistory, inStoreOf, wasVerified } from '../../domain/data/points/point-data.ts';
 import { regionFactsOf } from '../../domain/executions/admission/admission-facts.ts';
 import { testedPoints } from '../../domain/executions/dr-test/results.ts';
-import { knownClusterUid } from '../../domain/executions/health/cluster-identity.ts';
 import { describeUnsavedKey } from '../../domain/objects/point-format/recovery-key.ts';
 import { type InstalledStores, locateStore, storeFor } from '../../domain/records/scenario/defaults.ts';
 import { effectiveSpec } from '../../domain/records/scenario/reverse-replication.ts';
@@ -131,7 +130,6 @@ function regionView(object: KubeObject): readonly (readonly [string, RegionView]
     providerRegion: spec.region,
     // Two more health checks let failing probes mark it Failed first, so that an automatic failover pages nobody.
     lostAfter: millis((parseDuration(spec.failure.for) ?? 0) + 2 * (parseDuration(spec.interval) ?? 0)),
-    clusterUid: knownClusterUid(object),
     ...(spec.managementCluster && { managementCluster: spec.managementCluster }),
     ...regionFactsOf(status, spec),
     // The spec of a new cluster can arrive here before its client exists, which would fail the first restores.

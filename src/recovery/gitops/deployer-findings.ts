@@ -19,15 +19,11 @@ import { grantOf } from '../../system/kube/confined-cluster.ts';
 import { findOne } from '../../system/kube/requests.ts';
 import { isAllowed } from '../fencing/rbac.ts';
 import type { DeployedRegion } from './deployer-hosts.ts';
-import { type FoundDeployer, type Tracked, visitDeployers } from './find-deployers.ts';
+import { type FoundDeployer, type Search, type Tracked, visitDeployers } from './find-deployers.ts';
 import { suspensionLabel } from './suspend.ts';
 
-export interface DeployerCheck {
-  readonly point: OpenPoint;
-  readonly spec: DRScenarioSpec;
+export interface DeployerCheck extends Pick<Search, 'point' | 'spec' | 'region' | 'clock'> {
   readonly scenario: ScenarioName;
-  readonly region: DeployedRegion;
-  readonly clock: Clock;
 }
 
 const MANAGEMENT_TIMEOUT = seconds(5);

@@ -44,7 +44,7 @@ export interface Tracked {
 }
 
 /** The time limit applies to the management cluster. */
-interface Search extends TimeLimit {
+export interface Search extends TimeLimit {
   readonly point: OpenPoint;
   readonly spec: DRScenarioSpec;
   readonly region: DeployedRegion;

@@ -8,10 +8,7 @@ import type { Key } from './controller/reconciler.ts';
 import { isKubeError, KubeError, type KubeErrorCode } from './errors.ts';
 import { SECRETS } from './resource-types.ts';
 
-export interface KindName {
-  readonly group: string;
-  readonly kind: string;
-}
+export type KindName = Pick<ResourceType, 'group' | 'kind'>;
 
 /** @returns undefined when the cluster does not serve it, as of its last discovery. @throws KubeError */
 export async function typeOf(

@@ -32,12 +32,7 @@ const MAX_SCHEDULE_AGE = seconds(1);
 const LONG_QUEUE = 50;
 
 /** The latest capture request of a scenario. */
-export interface DesiredCapture extends CaptureSubject {
-  /** When the recovery point must be verified. */
-  readonly deadline: Tick;
-  /** The expected duration. */
-  readonly length: Length;
-}
+export type DesiredCapture = CaptureSubject & Pick<CaptureRequest, 'deadline' | 'length'>;
 
 export type CaptureState =
   | { readonly kind: 'idle' }

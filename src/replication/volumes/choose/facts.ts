@@ -30,6 +30,7 @@ import {
   type SnapshotReadability,
 } from '../../../domain/data/volumes/strategy.ts';
 import { isBoundTo, NO_PROVISIONER } from '../../../domain/data/volumes/volume-binding.ts';
+import type { LastCopies } from '../../../domain/data/volumes/carry-forward.ts';
 import type { PointVolume, SourceVolume } from '../../../domain/objects/point-format/point.ts';
 import { storageClassOf } from '../../../domain/objects/storage-class.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
@@ -83,16 +84,11 @@ export interface VolumeFacts {
   abilities(handles: (driver: string) => SnapshotReadability): ReplicationCapabilities;
 }
 
-export interface FactsRequest {
+export interface FactsRequest extends LastCopies {
   /** PVCs of the source that belong to the recovery point. */
   readonly claims: readonly KubeObject[];
   readonly spec: DRScenarioSpec;
   readonly regions: Regions;
-  /** Keys of the PVCs whose data the newest recovery point of these regions has. */
-  readonly copiedBefore: ReadonlySet<string>;
-  /** The volumes of the scenario's newest recovery point, in either direction. */
-  readonly previous?: readonly PointVolume[] | undefined;
-  readonly previousPoint?: string | undefined;
   /** Without it, every volume is read. */
   readonly podWatch?: { unusedPeriod(pvc: Key): UnusedPeriod | undefined } | undefined;
   readonly creator: Pick<PointOwner, 'owner'>;

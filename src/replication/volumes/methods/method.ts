@@ -18,7 +18,7 @@ import { KubeError } from '../../../system/kube/errors.ts';
 import { orRejection } from '../../../system/request-outcome.ts';
 import type { Log } from '../../../system/runtime/log.ts';
 import type { OnlineBackups } from '../../databases/online-backup.ts';
-import type { OpenPoint, Regions } from '../../engine.ts';
+import type { OpenPoint } from '../../engine.ts';
 import type { Maintained, MaintenanceTask } from '../../volume-requests.ts';
 import type { SurveyedPvc } from '../choose/facts.ts';
 import type { NameConflict } from '../fill/name-conflict.ts';
@@ -26,7 +26,7 @@ import type { PvcDataSources } from '../fill/pvc-data-sources.ts';
 import type { PointOwner } from '../kinds.ts';
 import type { MoverDeps } from '../mover/access.ts';
 import type { DriverKnowledge } from '../snapshot/driver-knowledge.ts';
-import type { TakenSnapshot } from '../snapshot/snapshots.ts';
+import type { SnapshotScope, TakenSnapshot } from '../snapshot/snapshots.ts';
 import type { SampleSchedule } from '../verify/sample-schedule.ts';
 import type { VerificationTarget } from '../verify/shared-lists.ts';
 
@@ -72,12 +72,8 @@ export interface Assignment {
   readonly choice: Exclude<Choice, { kind: 'impossible' }>;
 }
 
-export interface CopyContext {
-  /** Name of the recovery point being captured. */
-  readonly point: string;
+export interface CopyContext extends SnapshotScope {
   readonly spec: DRScenarioSpec;
-  readonly regions: Regions;
-  readonly creator: PointOwner;
   readonly timeout: Millis;
   /** Keys of the PVCs whose data must be fixed when `untilConsistent` resolves, for a database's lock or order. */
   readonly locked?: ReadonlySet<string>;
