@@ -80,7 +80,11 @@ function supervised(scenarios: readonly KubeObject[], abilities: Partial<Store> 
     conditions,
     agentStore: store,
     agentPings,
-    watched: { regions: () => [regionHealth(), ...twins.map(twinOf)], scenarios: () => scenarios, executions: () => executions },
+    watched: {
+      regions: () => [regionHealth(), ...twins.map(twinOf)],
+      scenarios: () => scenarios,
+      executions: () => executions,
+    },
     clusters: { region: () => ({ kind: 'available', cluster: inRegion.cluster }) },
     place: { azure: { account: 'backups', container: 'points', credentialsSecret: 'own' } },
     stores: { at: ({ filesystem }) => (filesystem ? directoryStore('/nonexistent') : store) },

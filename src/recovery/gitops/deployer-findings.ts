@@ -1,8 +1,7 @@
 /** Reports the deployers that would undo a move and that Antipode will not suspend, and those that it cannot see. */
 
 import { objectKey } from '../../api/object.ts';
-import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
-import { type Clock, seconds } from '../../domain/base/time.ts';
+import { seconds } from '../../domain/base/time.ts';
 import {
   APPLICATION_SET,
   applicationSetOf,
@@ -13,12 +12,10 @@ import {
 } from '../../domain/graph/gitops/deployers.ts';
 import { denialOf, toSuspend } from '../../domain/records/access/grant.ts';
 import type { Finding } from '../../domain/records/scenario/feasibility-finding.ts';
-import type { OpenPoint } from '../../replication/engine.ts';
 import type { ScenarioName } from '../../replication/scenario.ts';
 import { grantOf } from '../../system/kube/confined-cluster.ts';
 import { findOne } from '../../system/kube/requests.ts';
 import { isAllowed } from '../fencing/rbac.ts';
-import type { DeployedRegion } from './deployer-hosts.ts';
 import { type FoundDeployer, type Search, type Tracked, visitDeployers } from './find-deployers.ts';
 import { suspensionLabel } from './suspend.ts';
 

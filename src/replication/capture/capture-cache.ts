@@ -78,8 +78,8 @@ export function hasCopiedData({ volumes = [] }: Pick<PointManifest, 'volumes'>):
 
 /** Whether a recovery from the store alone would use the same settings. Suspending a scenario changes none. */
 export function isSameRecord(a: ScenarioRecord | undefined, b: ScenarioRecord | undefined): boolean {
-  const decisive = (record: ScenarioRecord | undefined): string =>
-    JSON.stringify([{ ...record?.spec, suspend: undefined }, record?.placement?.['epoch'], record?.sourceRules]);
+  const decisive = ({ spec, placement, sourceRules }: Partial<ScenarioRecord> = {}): string =>
+    JSON.stringify([{ ...spec, suspend: undefined }, placement?.['epoch'], sourceRules]);
   return isSameJson(decisive(a), decisive(b));
 }
 

@@ -89,7 +89,11 @@ describe('a region', () => {
     const login = ['--docker-server=registry.test', '--docker-username=a', '--docker-password=b'];
     const create = (namespace: string, name: string) =>
       lab.source.kubectl(['-n', namespace, 'create', 'secret', 'docker-registry', name, ...login]);
-    await Promise.all([create('antipode-data', 'movers'), create('antipode-data', 'both'), create(RELEASE, 'both')]);
+    await Promise.all([
+      create('antipode-data', 'movers'),
+      create('antipode-data', 'both'),
+      create(RELEASE, 'both'),
+    ]);
     const values = 'part=source,imagePullSecrets[0].name=movers,imagePullSecrets[1].name=both';
 
     const manifest = await upgrade(lab.source, values, '--dry-run=server');

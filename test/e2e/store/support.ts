@@ -69,7 +69,7 @@ export interface Making {
   readonly name?: string;
   /** An earlier point whose archive is copied if it is identical. */
   readonly like?: PublishedPoint;
-  readonly manifest?: Pick<PublishedPoint['manifest'], 'sequence' | 'volumes'>;
+  readonly manifest?: Pick<PublishedPoint['manifest'], 'scenarioRecord' | 'sequence' | 'volumes'>;
 }
 
 /** Publishes a point with one Secret, as a capture at time `at` would. */

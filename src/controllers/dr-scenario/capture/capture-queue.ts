@@ -12,7 +12,6 @@ import {
   type CaptureChoice,
   type CaptureRequest,
   chooseCaptures,
-  type Length,
   type RunningCapture,
 } from '../../../domain/executions/protection/earliest-deadline.ts';
 import { after, done, type Key, keyText, type Next } from '../../../system/kube/controller/reconciler.ts';

@@ -94,8 +94,8 @@ export function expectedInterval(
   const counts = ({ isScheduled, status: { finishedAt, conditions = [] } }: TestView): boolean =>
     isScheduled === true &&
     finishedAt !== undefined &&
-    !conditions.some(({ reason }) => reason === 'NothingRan');
-  return schedule.kind === 'requested' || executions.filter(hadItsTurn).some(counts) ? schedule.every : undefined;
+    !conditions.some(({ reason }) => reason === 'NothingRan' || reason === 'TestPostponed');
+  return schedule.kind === 'requested' || executions.some(counts) ? schedule.every : undefined;
 }
 
 export interface ScheduleFacts {

@@ -10,6 +10,7 @@ import { isCopiedAsBlocks, isRawBlock } from '../../../domain/data/mover/block-c
 import { snapshotKey, snapshotsOf } from '../../../domain/data/mover/repository.ts';
 import { notEnabledIn } from '../../../domain/data/mover/settings.ts';
 import { reusedCopy, type UnusedPeriod } from '../../../domain/data/mover/unused-volume.ts';
+import type { LastCopies } from '../../../domain/data/volumes/carry-forward.ts';
 import {
   type DriverProperties,
   driverOf,
@@ -30,7 +31,6 @@ import {
   type SnapshotReadability,
 } from '../../../domain/data/volumes/strategy.ts';
 import { isBoundTo, NO_PROVISIONER } from '../../../domain/data/volumes/volume-binding.ts';
-import type { LastCopies } from '../../../domain/data/volumes/carry-forward.ts';
 import type { PointVolume, SourceVolume } from '../../../domain/objects/point-format/point.ts';
 import { storageClassOf } from '../../../domain/objects/storage-class.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
