@@ -122,7 +122,7 @@ async function check(
   if (cluster === undefined) return undefined;
   const owner = oldestRegionOf(cluster, deps.watched.regions());
   if (owner !== region)
-    return lacking('AgentUnchecked', `${owner} is the same cluster, and has its fence agent: use that region`);
+    return lacking('AgentUnchecked', `the cluster's fence agent serves ${owner}: use that region instead`);
   const access = deps.clusters.region(region);
   const isReachable =
     findCondition(status.conditions, 'Reachable')?.status === 'True' && status.otherClusterUid === undefined;

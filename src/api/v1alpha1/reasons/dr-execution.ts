@@ -61,7 +61,7 @@ export const drExecutionReasons = {
     'The Failover names an older recovery point, but replicators can promote only their newest data.',
   ReadingRecoveryPoint: 'The recovery point is being downloaded.',
   OtherTestsRunning: 'The scheduled DR test is queued behind other tests.',
-  TestPostponed: "An outage or a user's test has ended the scheduled DR test. It runs at its next time.",
+  TestPostponed: "The scheduled DR test yielded to an outage or a user's test.",
   StoreUnavailable: 'The recovery point cannot be read at the moment. Antipode keeps retrying.',
   RecoveryPointUnread: 'The recovery point could not be downloaded within 30 minutes. Nothing was changed.',
   // Complete

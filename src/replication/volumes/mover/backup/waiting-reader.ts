@@ -26,6 +26,7 @@ import { outcomeOf } from '../../../../system/request-outcome.ts';
 import { orAborted, waitAtMost } from '../../../../system/runtime/deadline.ts';
 import { inParallel } from '../../../../system/runtime/parallel.ts';
 import type { MoveStart } from '../../../volume-requests.ts';
+import type { SurveyedPvc } from '../../choose/facts.ts';
 import type { PointOwner } from '../../kinds.ts';
 import { volumeOfClaim } from '../../persistent-volumes.ts';
 import type { ReadAhead, Reader } from '../../waiting-movers.ts';
@@ -50,11 +51,7 @@ interface Place extends Pick<MoverAccess, 'mover' | 'region'> {
   readonly creator: PointOwner;
 }
 
-interface Source {
-  readonly claim: KubeObject;
-  readonly volume: KubeObject | undefined;
-  readonly users: readonly KubeObject[];
-}
+type Source = Pick<SurveyedPvc, 'claim' | 'volume' | 'users'>;
 
 /** A volume that is about to be read without a snapshot. */
 interface Candidate extends Source {
