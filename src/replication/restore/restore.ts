@@ -25,6 +25,7 @@ import { blockerFromError, describeDeniedPermission, notServed, OBJECT_REFUSALS 
 import { resumeIdleAutoscaler } from './idle-autoscaler.ts';
 import { startIfManual } from './kubevirt.ts';
 import { restoreObject } from './object.ts';
+import { skipFirstBackup } from './run-once.ts';
 import type { RestoreContext } from './sessions.ts';
 import { transferEarly } from './transfer-fields.ts';
 
@@ -77,6 +78,7 @@ async function restoreOne(replay: RestoreContext, key: string, signal: AbortSign
   const outcome = await restoreIdentity(replay, captured, written, signal);
   if (outcome.kind !== 'applied') return outcome;
   await transferEarly({ found: outcome.object, captured }, replay, signal);
+  await skipFirstBackup(replay.target.cluster, replay.point, { found: outcome.object, captured }, signal);
   await resumeIdleAutoscaler(replay, captured, outcome.object, signal);
   replay.operatorTimers?.(key);
   const object = await startIfManual(replay, key, outcome.object, signal);

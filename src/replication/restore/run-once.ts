@@ -1,17 +1,20 @@
-/** Keeps Jobs and CronJob runs that have finished in the source from running again in the target. */
+/** Keeps Jobs, CronJob runs and loads of a first backup that have finished in the source from running again in the target. */
 
 import { at, fieldsAt, numberAt } from '../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import { isOurs, PARKED_ANNOTATION } from '../../api/ownership.ts';
 import { toRfc3339 } from '../../domain/base/time.ts';
+import { loadedStatus } from '../../domain/data/operators/first-backup.ts';
 import { mayAdopt } from '../../domain/graph/gitops/adoption.ts';
 import { isFinished } from '../../domain/graph/selection/omitted-objects.ts';
 import { kindOf } from '../../domain/objects/kinds.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { isKubeError, KubeError } from '../../system/kube/errors.ts';
+import { retryOnConflict } from '../../system/kube/requests.ts';
 import { JOBS } from '../../system/kube/resource-types.ts';
 import { withSecondAttempt } from '../../system/request-outcome.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';
+import type { OpenPoint } from '../engine.ts';
 import { applyStatus } from './apply-status.ts';
 import type { DecisionContext } from './decide-in-target.ts';
 import { prepare } from './prepare.ts';
@@ -39,6 +42,21 @@ export async function skipMissedRuns(
       { cluster: cluster.name },
     );
   await applyStatus(cluster, existing, { lastScheduleTime: toRfc3339(now) }, signal);
+}
+
+/** See domain/data/operators/first-backup.ts. Idempotent. @throws KubeError */
+export async function skipFirstBackup(
+  cluster: Cluster,
+  { manifest }: OpenPoint,
+  { captured, found }: { readonly captured: KubeObject; readonly found: KubeObject },
+  signal: AbortSignal,
+): Promise<void> {
+  const type = loadedStatus(captured, found, manifest) && (await cluster.typeFor(found, signal));
+  const write = async (live: KubeObject): Promise<unknown> => {
+    const status = loadedStatus(captured, live, manifest);
+    return status && applyStatus(cluster, live, status, signal, live.metadata.resourceVersion);
+  };
+  if (type !== undefined) await retryOnConflict(cluster, type, found, write, signal);
 }
 
 /**

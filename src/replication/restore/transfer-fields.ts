@@ -1,6 +1,6 @@
 /**
  * Transfers the fields of all restored objects to their field managers in the source. It costs one write per object,
- * so most wait until the application is serving. Only `managedFields` and `resourceVersion` change.
+ * so most wait until the application is serving. A status that an operator has replaced since is written again.
  */
 
 import { type KubeObject, objectKey } from '../../api/object.ts';
@@ -16,6 +16,7 @@ import { orError } from '../../system/runtime/deadline.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';
 import type { OpenPoint } from '../engine.ts';
 import { transferredManagedFields } from '../objects/field-ownership.ts';
+import { skipFirstBackup } from './run-once.ts';
 import type { RestoreContext } from './sessions.ts';
 import type { Target } from './target.ts';
 
@@ -67,6 +68,7 @@ export async function transferFields(
     const { type } = served;
     const restored = await restoredOf(part, type, target, signal);
     await forEach(restored, (pair) => handOverOne(pair, type, target, signal));
+    await forEach(restored, (pair) => skipFirstBackup(target.cluster, point, pair, signal));
   });
   return problems;
 }

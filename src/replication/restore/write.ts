@@ -10,6 +10,7 @@ import { definedFields, fieldsAt, isFields, numberAt, omit, pick } from '../../a
 import { groupOf, type KubeObject, type OwnerReference } from '../../api/object.ts';
 import { FIELD_MANAGER, isOurs, SCENARIO_LABEL, scenarioLabel } from '../../api/ownership.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
+import { withoutLoadedBackup } from '../../domain/data/operators/first-backup.ts';
 import { workloadsOwnedBy } from '../../domain/data/operators/operator-managed.ts';
 import { needsNoMark, withPendingIdentity } from '../../domain/data/operators/status-identity.ts';
 import { STANDBY_ANNOTATION } from '../../domain/data/standby/annotation.ts';
@@ -180,7 +181,8 @@ async function prepared(
 ): Promise<Prepared & Partial<PreparedPvc>> {
   const owners = await target.owners.of(captured, signal);
   const isSourceRegion = target.cluster.name === point.manifest.sourceRegion;
-  const plan = prepare(captured, owners, scenario, point.manifest, isSourceRegion);
+  const copy = withoutLoadedBackup(captured, point.manifest);
+  const plan = prepare(copy, owners, scenario, point.manifest, isSourceRegion);
   const placed = await volumes?.placed(key, plan.object, existing, signal);
   const marked = withDesiredDigest(placed?.object ?? plan.object);
   const wanted =

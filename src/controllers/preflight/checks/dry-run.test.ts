@@ -20,12 +20,18 @@ test.each([
   expect(discardedData({ point }).map(({ reason }) => reason)).toEqual(reasons);
 });
 
+const bootstrapped = { bootstrapFrom: { backupRef: { name: 'migration' } } };
+const flux = { labels: { 'kustomize.toolkit.fluxcd.io/name': 'shop' } };
+
 test.each([
-  [{ bootstrapFrom: { backupRef: { name: 'migration' } } }, ['DiscardsRestoredData']],
-  [{ replication: { replica: { bootstrapFrom: { physicalBackupTemplateRef: { name: 'new' } } } } }, []],
-  [{}, []],
-])('a MariaDB with the spec %j has the findings %j', (spec, reasons) => {
-  const metadata = { namespace: 'shop', name: 'db' };
+  [bootstrapped, flux, ['DiscardsRestoredData']],
+  [bootstrapped, { annotations: { 'argocd.argoproj.io/tracking-id': 'shop:x' } }, ['DiscardsRestoredData']],
+  [bootstrapped, { annotations: { 'meta.helm.sh/release-name': 'shop' } }, []],
+  [bootstrapped, {}, []],
+  [{ replication: { replica: { bootstrapFrom: { physicalBackupTemplateRef: { name: 'new' } } } } }, flux, []],
+  [{}, flux, []],
+])('a MariaDB with the spec %j and the marks %j has the findings %j', (spec, marks, reasons) => {
+  const metadata = { namespace: 'shop', name: 'db', ...marks };
   const database = { apiVersion: 'k8s.mariadb.com/v1alpha1', kind: 'MariaDB', metadata, spec };
   const point = { manifest: { objects: [{ key: objectKey(database) }] }, object: () => database };
 

@@ -8,6 +8,7 @@ import { arrayAt, at, numberAt, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { kindOf } from '../../objects/kinds.ts';
 import { containersOf, podTemplatesOf } from '../../objects/pod-template.ts';
+import { trackerOf } from '../gitops/tracking.ts';
 
 /** A status value that shows that a run has finished. Any one of them is sufficient. */
 export type FinishSignal =
@@ -99,9 +100,12 @@ const loadsSnapshot = (variable: unknown): boolean =>
 
 /** Explains why a copy of the object would load an older backup over its restored data. */
 export function whyDiscardsData(object: KubeObject): { message: string; remedy: string } | undefined {
-  if (kindOf(object) === 'MariaDB.k8s.mariadb.com' && at(object, 'spec', 'bootstrapFrom') !== undefined)
+  // A restore omits the field (data/operators/first-backup.ts), and Helm alone does not put it back during a move.
+  const isReapplied = (trackerOf(object)?.kind ?? 'Helm') !== 'Helm';
+  if (kindOf(object) === 'MariaDB.k8s.mariadb.com' && at(object, 'spec', 'bootstrapFrom') && isReapplied)
     return {
-      message: 'its operator would load the backup in spec.bootstrapFrom again, over the restored data',
+      message:
+        'Flux or Argo CD would put back spec.bootstrapFrom, and its operator could load that backup again',
       remedy: 'remove that field once the database is ready, also from Git, and run kubectl dr capture',
     };
   if ((numberAt(object, 'spec', 'replicas') ?? 1) <= 1) return undefined;

@@ -5,6 +5,7 @@
  */
 
 import { type KubeObject, parseRefKey } from '../../../api/object.ts';
+import { hasLoadedBackup } from '../../../domain/data/operators/first-backup.ts';
 import { owningCustomResource } from '../../../domain/data/operators/operator-managed.ts';
 import { identityOf, requiresIdentity } from '../../../domain/data/operators/status-identity.ts';
 import { isUnfinishedRecord } from '../../../domain/graph/gitops/helm-releases.ts';
@@ -70,13 +71,14 @@ export async function restore(
 /**
  * Whether the object may need changes before it is created: an operator manages it, it is marked as a default and
  * the cluster may have another, its status has an identity, it has choices that the target may refuse, it is an
- * unfinished Helm record, or it is a DataVolume, which would import its disk again.
+ * unfinished Helm record, or it would import a backup or a disk again.
  */
 const needsDecision = (object: KubeObject | undefined, point: OpenPoint): boolean =>
   object !== undefined &&
   (owningCustomResource(object, point) !== undefined ||
     identityOf(object) !== undefined ||
     requiresIdentity(object) ||
+    hasLoadedBackup(object, point.manifest) ||
     isDefault(object) ||
     Object.keys(choicesOf(object)).length > 0 ||
     isUnfinishedRecord(object) ||
