@@ -85,7 +85,7 @@ export const runOnceKinds: readonly RunOnce[] = [
     ends: [{ path: ['state'], is: ['ready', 'error', 'rejected'] }],
   },
   { kinds: ['Backup.postgresql.cnpg.io'], ends: [{ path: ['phase'], is: ['completed', 'failed'] }] },
-  { kinds: ['Backup.k8s.mariadb.com'], ends: trueConditions('Complete') },
+  { kinds: ['Backup.k8s.mariadb.com', 'PhysicalBackup.k8s.mariadb.com'], ends: trueConditions('Complete') },
   { kinds: ['Restore.k8s.mariadb.com', 'SqlJob.k8s.mariadb.com'], ends: trueConditions('Complete') },
   {
     kinds: ['Restore.velero.io'],

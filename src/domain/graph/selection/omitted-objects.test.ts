@@ -35,6 +35,7 @@ describe('a finished run-once object is not copied', () => {
     ['velero.io/v1', 'Restore', { phase: 'PartiallyFailed' }],
     ['k8s.mariadb.com/v1alpha1', 'SqlJob', condition('Complete', 'True')],
     ['k8s.mariadb.com/v1alpha1', 'Backup', condition('Complete', 'True')],
+    ['k8s.mariadb.com/v1alpha1', 'PhysicalBackup', condition('Complete', 'True')],
   ])('%s %s with %j', (apiVersion, kind, status) => {
     expect(outcomeOf(apiVersion, kind, status)).toBe('Completed');
   });
