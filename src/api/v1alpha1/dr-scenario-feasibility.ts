@@ -11,6 +11,7 @@ export const findingReason = z.enum([
   'RecoveryRefuses',
   'ControllerMissing',
   'DiscardsRestoredData',
+  'SeparatesSharedFiles',
   'DeployerInterferes',
   'DeployerNotFound',
   'RecoveryTooSmall',
@@ -27,7 +28,7 @@ const finding = z.object({
   reason: findingReason.describe('Machine-readable reason. See the reasons reference.'),
   message: messageText.describe('Human-readable explanation.'),
   remedy: messageText.describe('How to fix it.'),
-  mayStart: z.literal(true).optional().describe('Its Pods would start without the missing controller.'),
+  mayStart: z.literal(true).optional().describe('The Pods would start despite it.'),
 });
 
 const note = z.object({

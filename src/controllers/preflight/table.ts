@@ -4,6 +4,7 @@
  */
 
 import type { FindingReason } from '../../api/v1alpha1/dr-scenario-feasibility.ts';
+import { separationFindings } from '../../domain/data/volumes/same-storage.ts';
 import type { Finding, MissingDependency } from '../../domain/records/scenario/feasibility-finding.ts';
 import { deployerFindings } from '../../recovery/gitops/deployer-findings.ts';
 import { finalizerFindings, swapFindings } from '../../recovery/pvc-restore/preflight.ts';
@@ -66,6 +67,8 @@ const SKIP = { periodic: 'skip', move: 'skip', restore: 'skip', swap: 'skip' } a
 
 const shortages = ({ capacity }: Gathered): readonly Finding[] => capacity.findings;
 
+const separations = ({ point }: Gathered) => separationFindings(point.manifest.sharingFiles);
+
 /** feasibility/view.ts derives these from the status, without a request to a cluster. */
 type Derived = 'StoreInSourceRegion' | 'Unplannable' | 'RegionTooSmall' | 'RTOTooShort' | 'RPOTooShort';
 
@@ -88,6 +91,7 @@ const TABLE: Record<string, Row> & Record<CheckedReason, Row> = {
     swap: blocks(({ region, pvcs }, signal) => swapFindings(region.cluster, pvcs, signal)),
   },
   DiscardsRestoredData: { ...SKIP, periodic: blocks(discardedData), move: blocks(discardedData) },
+  SeparatesSharedFiles: { ...SKIP, periodic: blocks(separations), move: blocks(separations) },
   PodsRefused: { ...SKIP, restore: blocks(refusedPods) },
   DeployerInterferes: {
     periodic: blocks(deployerFindings),

@@ -9,6 +9,7 @@ import { identityOf } from '../../domain/data/operators/status-identity.ts';
 import { missingInjectors } from '../../domain/data/platform/injectors.ts';
 import type { ScenarioBaselines } from '../../domain/data/readiness-baseline/baseline.ts';
 import { restarted } from '../../domain/data/readiness-baseline/last-good.ts';
+import { separationWarnings } from '../../domain/data/volumes/same-storage.ts';
 import { describeUncopied } from '../../domain/data/volumes/uncopied-data.ts';
 import { missingPodIdentities } from '../../domain/executions/feasibility/missing-dependencies/pod-identities.ts';
 import { missingUnprotectedReferences } from '../../domain/executions/feasibility/missing-dependencies/unprotected-references.ts';
@@ -116,7 +117,7 @@ export function draftOf(parts: DraftParts): Draft {
 function problemsOf(
   { collection, warnings: others, spec, data, stopped }: DraftParts,
   objects: readonly PointObject[],
-): Pick<Draft, 'unmetNeeds' | 'uncopiedData' | 'warnings'> {
+): Pick<Draft, 'unmetNeeds' | 'uncopiedData' | 'sharingFiles' | 'warnings'> {
   const { included, listed, unselected = new Map(), leftOut, support } = collection;
   const baselines = new Map(objects.map((object) => [object.key, object]));
   const unmet = unmetNeeds({ ...support, included: objectsOf(included), listed, leftOut, baselines });
@@ -124,8 +125,11 @@ function problemsOf(
   const all = [...objectsOf(included), ...pods];
   const known = reportedOutside(data?.volumes ?? [], all);
   const uncopiedData = uncopiedDataOf(all, { ...spec.replication, known }, stopped);
-  const warnings = [...others, ...unmet, ...uncopiedData.flatMap((one) => describeUncopied([one]) ?? [])];
+  const { sharingFiles = [] } = data ?? {};
+  const uncopied = uncopiedData.flatMap((one) => describeUncopied([one]) ?? []);
+  const warnings = [...others, ...unmet, ...uncopied, ...separationWarnings(sharingFiles)];
   return {
+    ...(sharingFiles.length > 0 && { sharingFiles }),
     ...(unmet.length > 0 && { unmetNeeds: unmet }),
     ...(uncopiedData.length > 0 && { uncopiedData }),
     ...(warnings.length > 0 && { warnings }),

@@ -3862,6 +3862,7 @@ spec:
                               - RecoveryRefuses
                               - ControllerMissing
                               - DiscardsRestoredData
+                              - SeparatesSharedFiles
                               - DeployerInterferes
                               - DeployerNotFound
                               - RecoveryTooSmall
@@ -3878,7 +3879,7 @@ spec:
                             type: string
                             maxLength: 4096
                           mayStart:
-                            description: Its Pods would start without the missing controller.
+                            description: The Pods would start despite it.
                             type: boolean
                         required:
                           - object

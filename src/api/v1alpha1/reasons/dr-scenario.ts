@@ -97,6 +97,7 @@ export const conditionReasons = {
     RecoveryRefuses:
       'The recovery cluster would reject an object or is missing a dependency. The message names it and the fix.',
     DiscardsRestoredData: 'A workload would replace its restored data with an older backup when it starts.',
+    SeparatesSharedFiles: 'PVCs that share files in the source would be restored as separate volumes.',
     DeployerInterferes:
       'Flux or Argo CD would undo a failover. The message gives the setting that prevents it.',
     DeployerNotFound:

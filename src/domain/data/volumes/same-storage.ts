@@ -2,7 +2,8 @@
 import { fieldsAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { firstFew } from '../../base/first-few.ts';
-import type { PointVolume } from '../../objects/point-format/point.ts';
+import type { PointManifest, PointVolume } from '../../objects/point-format/point.ts';
+import { describeFinding, type Finding } from '../../records/scenario/feasibility-finding.ts';
 import { areOnDifferentNodes, folderOf, isProvisioned } from './folders.ts';
 import { isCopied, storageOf } from './storage.ts';
 
@@ -29,25 +30,38 @@ function contains(outer: Location, inner: Location): boolean {
   );
 }
 
-/** @param volumeOf gives the PersistentVolume for a PVC's refKey */
-export function sameStorageWarnings(
+/**
+ * An excluded PVC belongs to no group, because its user expects it to start empty.
+ * @param volumeOf gives the PersistentVolume for a PVC's refKey
+ * @returns the refKeys of each group that a recovery would separate
+ */
+export function pvcsSharingFiles(
   pvcs: readonly Pick<PointVolume, 'claim' | 'strategy'>[],
   volumeOf: (claim: string) => KubeObject | undefined,
-): readonly string[] {
+): string[][] {
   const located = pvcs.flatMap((pvc) => {
     const volume = volumeOf(pvc.claim);
-    return volume === undefined ? [] : [{ ...pvc, ...locationOf(volume) }];
+    return volume === undefined || pvc.strategy === 'Exclude' ? [] : [{ ...pvc, ...locationOf(volume) }];
   });
   const rest = new Set(located.toSorted((a, b) => (a.folder ?? '').length - (b.folder ?? '').length));
-  const warnings: string[] = [];
+  const groups: string[][] = [];
   for (const outer of rest) {
     const group = [...rest].filter((other) => other === outer || contains(outer, other));
     for (const member of group) rest.delete(member);
-    if (group.length === 1 || !group.some(isCopied)) continue;
-    const names = group.map(({ claim }) => claim);
-    warnings.push(
-      `${firstFew(names, MAX_LISTED_PVCS)} share files in the source, but are restored as separate volumes. If both regions reach their storage, list it in spec.replication.volumes.sharedStorage`,
-    );
+    if (group.length > 1 && group.some(isCopied)) groups.push(group.map(({ claim }) => claim));
   }
-  return warnings;
+  return groups;
 }
+
+export const separationFindings = (groups: PointManifest['sharingFiles'] = []): Finding[] =>
+  groups.map(([object = '', ...others]) => ({
+    object,
+    reason: 'SeparatesSharedFiles',
+    message: `it shares files with ${firstFew(others, MAX_LISTED_PVCS)}, but each is restored as a separate volume`,
+    remedy:
+      'mount one PVC instead or, if both regions reach the storage, list it in spec.replication.volumes.sharedStorage',
+    mayStart: true,
+  }));
+
+export const separationWarnings = (groups: string[][]): string[] =>
+  separationFindings(groups).map(describeFinding);

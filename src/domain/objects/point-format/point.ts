@@ -308,6 +308,8 @@ export const pointManifest = z.object({
   unmetNeeds: z.array(z.string()).optional(),
   /** Data outside PVCs that is neither copied nor excluded. Absent if there is none, and in points of earlier releases. */
   uncopiedData: z.array(uncopiedData).optional(),
+  /** The groups of PVCs that see the same files in the source. Absent if there is none, and in points of earlier releases. */
+  sharingFiles: z.array(z.array(z.string())).optional(),
   units: z.array(z.object({ id: z.string(), objects: z.array(z.string()) })),
   edges: z.array(z.object({ from: z.string(), to: z.string(), because: z.array(edge) })),
   longestPath: z.array(z.string()),

@@ -17,7 +17,7 @@ export interface Finding {
   readonly isUpdate?: true;
   /** Set if a PVC has no volume to bind to, which holds up only the objects that need it. */
   readonly lacksVolume?: true;
-  /** Set if the Pods would start without the missing controller, so the application may work. */
+  /** Set if the Pods would start despite it, for example without their controller, so the application may work. */
   readonly mayStart?: true | undefined;
   /** Set if a cluster could not be read, so the check is repeated soon. */
   readonly isTemporary?: true;

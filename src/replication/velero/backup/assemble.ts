@@ -6,7 +6,7 @@ import { textAt } from '../../../api/fields.ts';
 import { groupOf, type KubeObject, objectKey, refKey } from '../../../api/object.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { Instant } from '../../../domain/base/time.ts';
-import { sameStorageWarnings } from '../../../domain/data/volumes/same-storage.ts';
+import { pvcsSharingFiles, separationWarnings } from '../../../domain/data/volumes/same-storage.ts';
 import { isBoundTo } from '../../../domain/data/volumes/volume-binding.ts';
 import { excludedSince } from '../../../domain/executions/protection/excluded-since.ts';
 import { kindName } from '../../../domain/objects/kinds.ts';
@@ -134,6 +134,7 @@ export async function assemble(
   const volumes = volumesOf(pvcs, contents.volumeInfo, wantsData(spec)).map((volume) =>
     withSource(volume, boundVolumeOf(volume.claim), spec),
   );
+  const sharingFiles = pvcsSharingFiles(volumes, boundVolumeOf);
   // An unbound PVC has no data, so it is no reason to refuse an imported backup.
   const hasData = (key: string): boolean =>
     live !== undefined || textAt(collection.included.get(key)?.object, 'spec', 'volumeName') !== undefined;
@@ -142,7 +143,8 @@ export async function assemble(
     archived: new Set(objects.keys()),
     manifest: {
       ...draft,
-      warnings: [...(draft.warnings ?? []), ...sameStorageWarnings(volumes, boundVolumeOf)],
+      warnings: [...(draft.warnings ?? []), ...separationWarnings(sharingFiles)],
+      ...(sharingFiles.length > 0 && { sharingFiles }),
       ...(objective === undefined ? {} : { objective }),
       objects: draft.objects.map((object) =>
         isEdited(object, live) ? { ...object, resourceVersion: '' } : object,

@@ -39,3 +39,12 @@ test.each([
     consistency,
   ]);
 });
+
+test('two PVCs on one export are recorded as sharing files', () => {
+  const claims = [CLAIM, `${CLAIM}-too`];
+  const volume = anObject('PersistentVolume', 'files', { spec: { nfs: { server: 'files', path: '/a' } } });
+  const surveyed = { users: [], facts: {}, recoveryProperties: {}, volume };
+  const choices: unknown = new Map(claims.map((claim) => [claim, { surveyed, choice: { kind: 'mover' } }]));
+
+  expect(plannedData(choices as Choices, spec).sharingFiles).toEqual([claims]);
+});

@@ -5,7 +5,7 @@ import { profilesOf } from '../../../domain/data/databases/profiles.ts';
 import { candidatesIn, matchesSpec } from '../../../domain/data/databases/recognise.ts';
 import { withDriverConsistency } from '../../../domain/data/volumes/drivers.ts';
 import { requestedStrategy } from '../../../domain/data/volumes/requested-strategy.ts';
-import { sameStorageWarnings } from '../../../domain/data/volumes/same-storage.ts';
+import { pvcsSharingFiles } from '../../../domain/data/volumes/same-storage.ts';
 import { isCopied } from '../../../domain/data/volumes/storage.ts';
 import {
   type Choice,
@@ -80,6 +80,7 @@ export interface VolumeData {
   readonly withoutData: readonly string[];
   /** How the restored volumes will differ from those in the source. */
   readonly warnings?: readonly string[];
+  readonly sharingFiles?: string[][];
 }
 
 export const NO_DATA: VolumeData = { volumes: [], withoutData: [] };
@@ -98,7 +99,7 @@ export function describeVolumes(choices: Choices, copies: Copies): VolumeData {
   const volumes = all.map(({ volume }) => volume);
   return {
     volumes,
-    warnings: storageWarnings(volumes, choices),
+    ...storageProblems(volumes, choices),
     withoutData: all.flatMap(({ volume, isMissing }) => (isMissing ? [volume.claim] : [])),
   };
 }
@@ -116,7 +117,7 @@ export function plannedData(choices: Choices, { replication }: DRScenarioSpec): 
     choice.kind === 'impossible' || (choice.kind === 'exclude' && choice.hasData);
   return {
     volumes,
-    warnings: storageWarnings(volumes, choices),
+    ...storageProblems(volumes, choices),
     withoutData: [...choices].flatMap(([claim, entry]) => (losesData(entry) ? [claim] : [])),
   };
 }
@@ -133,19 +134,16 @@ function isReadInUse(
   return users.length > 0 && !isQuiesced && !isDatabase && facts.isSnapshotView !== true;
 }
 
-function storageWarnings(volumes: readonly PointVolume[], choices: Choices): readonly string[] {
+function storageProblems(volumes: readonly PointVolume[], choices: Choices) {
   const ownerless = volumes
     .filter(isCopied)
     .map(({ claim }) => claim)
     .filter((claim) => choices.get(claim)?.surveyed.recoveryProperties.setsOwners === false);
-  return [
-    ...sameStorageWarnings(volumes, (claim) => choices.get(claim)?.surveyed.volume),
-    ...(ownerless.length === 0
-      ? []
-      : [
-          `the files of ${firstFew(ownerless, 10)} will be restored without their owners, because the recovery region's storage assigns its own. Run kubectl dr test to check that the application can use them`,
-        ]),
-  ];
+  const warning = `the files of ${firstFew(ownerless, 10)} will be restored without their owners, because the recovery region's storage assigns its own. Run kubectl dr test to check that the application can use them`;
+  return {
+    sharingFiles: pvcsSharingFiles(volumes, (claim) => choices.get(claim)?.surveyed.volume),
+    warnings: ownerless.length === 0 ? [] : [warning],
+  };
 }
 
 function notCopied(claim: string, choice: Choice): PointVolume {
