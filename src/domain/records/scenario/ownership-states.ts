@@ -30,7 +30,7 @@ export const OWNERSHIP_STATES: Readonly<Record<NotOwner['state'], Consequences>>
     moves: false,
     isLeftOut: false,
     remedy:
-      'use the other scenario. Its fence is handed over once it is suspended or deleted, if this one covers all of its application',
+      'use the other scenario, unless it is blocked too. Its fence is handed over once it is suspended or deleted, if this one covers all of its application',
   },
   RunsElsewhere: {
     label: 'Moved by another scenario',
