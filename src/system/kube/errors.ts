@@ -55,7 +55,7 @@ export const retryingOn = <T>(code: KubeErrorCode, attempts: number, work: () =>
     return retryingOn(code, attempts - 1, work);
   });
 
-const UNREACHABLE: ReadonlySet<KubeErrorCode> = new Set([
+export const UNREACHABLE: ReadonlySet<KubeErrorCode> = new Set([
   'Unreachable',
   'Unavailable',
   'Unauthorized',

@@ -6,7 +6,7 @@ import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { isRestoreHook } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import { toRfc3339 } from '../../../domain/base/time.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
-import { KubeError, type KubeErrorCode } from '../../../system/kube/errors.ts';
+import { KubeError, type KubeErrorCode, UNREACHABLE } from '../../../system/kube/errors.ts';
 import { sizeOf } from '../../../system/memory/object-size.ts';
 import { orError } from '../../../system/runtime/deadline.ts';
 import { scenarioKey } from '../../capture/capture-cache.ts';
@@ -98,13 +98,7 @@ async function collectKnown(site: VeleroCapture, signal: AbortSignal): Promise<C
 }
 
 /** These errors reveal nothing about the state of Velero in the cluster. */
-const INCONCLUSIVE_ERRORS: ReadonlySet<KubeErrorCode> = new Set([
-  'Unreachable',
-  'Unavailable',
-  'TooManyRequests',
-  'UntrustedCertificate',
-  'Unauthorized',
-]);
+const INCONCLUSIVE_ERRORS: ReadonlySet<KubeErrorCode> = new Set([...UNREACHABLE, 'TooManyRequests']);
 
 /**
  * Fails the capture if Velero in the recovery region could not restore the point. A temporarily unreachable region
