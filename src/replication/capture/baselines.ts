@@ -32,6 +32,7 @@ import {
   runningTemplateOf,
   survivingTemplate,
 } from '../../domain/data/readiness-baseline/running-template.ts';
+import { bindingModeOf } from '../../domain/data/volumes/provisioning.ts';
 import { instanceStateOf } from '../../domain/graph/kubevirt/instance-state.ts';
 import { readinessSignalsOf } from '../../domain/graph/readiness/signals.ts';
 import type { ReadinessContext } from '../../domain/graph/types.ts';
@@ -195,10 +196,7 @@ function contextOf(
   return {
     bindingMode: (storageClass) => {
       const found = included.get(`StorageClass.storage.k8s.io/${storageClass}`)?.object;
-      if (found === undefined) return undefined;
-      return textAt(found, 'volumeBindingMode') === 'WaitForFirstConsumer'
-        ? 'WaitForFirstConsumer'
-        : 'Immediate';
+      return found && bindingModeOf(found);
     },
     hasReadyEndpoint: (namespace, service) =>
       slices.get(`Service/${namespace}/${service}`)?.some((slice) => readyEndpoints([slice]).length > 0),

@@ -1,10 +1,10 @@
 /** Reads the additional cluster state that is needed to evaluate the readiness of the given objects. */
 
-import { textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { uniqueBy } from '../../../domain/base/alike.ts';
 import { memoize } from '../../../domain/base/memoize.ts';
 import { readyEndpoints } from '../../../domain/data/readiness-baseline/endpoints.ts';
+import { bindingModeOf } from '../../../domain/data/volumes/provisioning.ts';
 import { WEBHOOK_KINDS } from '../../../domain/graph/infer/extension.ts';
 import { backendsOf } from '../../../domain/graph/readiness/rules.ts';
 import type { ReadinessContext } from '../../../domain/graph/types.ts';
@@ -57,13 +57,9 @@ export function manifestEntry(manifest: Objects, key: string): PointObject | und
 
 /** Returns the volume binding modes by StorageClass name. */
 async function bindingModes(objects: readonly KubeObject[], target: Cluster, signal: AbortSignal) {
-  const modes = new Map<string, 'Immediate' | 'WaitForFirstConsumer'>();
-  if (!objects.some((object) => kindOf(object) === 'PersistentVolumeClaim')) return modes;
-  for (const object of await listOf(target, STORAGE_CLASSES, {}, signal)) {
-    const waits = textAt(object, 'volumeBindingMode') === 'WaitForFirstConsumer';
-    modes.set(object.metadata.name, waits ? 'WaitForFirstConsumer' : 'Immediate');
-  }
-  return modes;
+  const hasPvcs = objects.some((object) => kindOf(object) === 'PersistentVolumeClaim');
+  const classes = hasPvcs ? await listOf(target, STORAGE_CLASSES, {}, signal) : [];
+  return new Map(classes.map((object) => [object.metadata.name, bindingModeOf(object)]));
 }
 
 /** Returns whether each existing webhook backend Service has a ready endpoint, by `namespace/name`. */

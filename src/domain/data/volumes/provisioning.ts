@@ -55,6 +55,9 @@ export function storageClassFor(
 export const waitsForConsumer = (storageClass: KubeObject | undefined): boolean =>
   textAt(storageClass, 'volumeBindingMode') === 'WaitForFirstConsumer';
 
+export const bindingModeOf = (storageClass: KubeObject): 'Immediate' | 'WaitForFirstConsumer' =>
+  waitsForConsumer(storageClass) ? 'WaitForFirstConsumer' : 'Immediate';
+
 /** @param csiNodes the CSINode objects, which list the drivers on each node */
 function nodesProvisioning(
   storageClass: KubeObject,
