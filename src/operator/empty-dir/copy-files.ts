@@ -2,9 +2,11 @@
  * Copies recovery points and records from an old Pod to a store, and encrypts and signs those that were written
  * without a key. Points keep their names and digests. What the store already has is never overwritten.
  */
+
 import { createHash } from 'node:crypto';
 import { buffer } from 'node:stream/consumers';
 import type { RecoveryKey } from '../../domain/objects/point-format/recovery-key.ts';
+import { digesting } from '../../replication/points/archive.ts';
 import {
   archiveKey,
   encryptedArchiveKey,
@@ -86,17 +88,12 @@ async function copyPoint(
 
 async function copyArchive({ from, to, key }: Copy, name: string, isPlain: boolean, signal: AbortSignal) {
   const target = encryptedArchiveKey(name);
-  const [sent, stored] = [createHash('sha256'), createHash('sha256')];
-  async function* hashed(): AsyncGenerator<Uint8Array> {
-    for await (const part of partsOf(from, isPlain ? archiveKey(name) : target, signal)) {
-      sent.update(part);
-      yield part;
-    }
-  }
-  await to.putStream(target, isPlain ? encryptChunks(hashed(), key) : hashed(), signal);
+  const sent = digesting(partsOf(from, isPlain ? archiveKey(name) : target, signal));
+  await to.putStream(target, isPlain ? encryptChunks(sent.chunks, key) : sent.chunks, signal);
+  const stored = createHash('sha256');
   const readBack = partsOf(to, target, signal);
   for await (const part of isPlain ? decryptChunks(readBack, [key]) : readBack) stored.update(part);
-  if (!sent.digest().equals(stored.digest())) throw differs(to, target);
+  if (sent.digest().sha256 !== stored.digest('hex')) throw differs(to, target);
 }
 
 async function copyRecord({ from, to, key }: Copy, path: string, signal: AbortSignal): Promise<void> {
