@@ -86,10 +86,7 @@ export function startTriggers(
       scenarios.add(keyText({ ...key, name: scenario }));
   };
   const regionChanged = (key: Key): void => {
-    regions.add(keyText(key));
-    drills.add(keyText(key));
-    leftovers.add(keyText(key));
-    agents.add(keyText(key));
+    for (const queue of [regions, drills, leftovers, agents]) queue.add(keyText(key));
     everyScenario();
   };
   const scenarioInformer = watch(objective, SCENARIOS, signal, [
