@@ -2,6 +2,7 @@
  * Decides the content of a graph diagram: a box for each unit or collapsed namespace, and the edges between them.
  * layout.ts computes the positions. Pure.
  */
+import { indexBy } from '../../../src/domain/base/alike.ts';
 import {
   type Needs,
   needsBetween,
@@ -107,11 +108,10 @@ function boxWith(
 
 /** Returns a key that is equal for boxes with the same neighbours. */
 function neighboursIn(needs: Needs): (box: string) => string {
-  const pairs = [...needs].flatMap(([from, all]) => all.map((to) => ({ from, to })));
-  const neededBy = Map.groupBy(pairs, ({ to }) => to);
+  const neededBy = indexBy(needs.keys(), (box) => needs.get(box) ?? []);
   return (box) => {
     const above = needs.get(box) ?? [];
-    const below = (neededBy.get(box) ?? []).map(({ from }) => from);
+    const below = neededBy.get(box) ?? [];
     return `${above.toSorted().join(' ')} | ${below.toSorted().join(' ')}`;
   };
 }
