@@ -1,7 +1,7 @@
 /** Step 2 of the wizard: the namespaces and workloads to protect, and the dependencies that are included with them. */
 import { useState } from 'preact/hooks';
 import type { ScenarioObject } from '../../../src/domain/records/scenario/facts.ts';
-import { Problem, Search } from '../../parts/field.tsx';
+import { Problem, Search, toggled } from '../../parts/field.tsx';
 import { count, shortName } from '../../parts/names.ts';
 import { Section } from '../../parts/section.tsx';
 import type { StepProps } from './objectives.tsx';
@@ -23,8 +23,6 @@ export function Selection({ form, onForm, problems, sourcePreview, scenarios }: 
   const names = [...new Set([...(available ?? []), ...form.namespaces])];
   const shown = names.filter((name) => name.includes(search.trim().toLowerCase()));
   const services = found === undefined ? new Map<string, never>() : servicesIn(found.record);
-  const choose = (name: string, isOn: boolean): void =>
-    onForm({ namespaces: isOn ? [...form.namespaces, name] : form.namespaces.filter((one) => one !== name) });
   const exclusions = {
     exclude: form.exclude,
     onExclude: (exclude: readonly string[]) => onForm({ exclude }),
@@ -53,7 +51,7 @@ export function Selection({ form, onForm, problems, sourcePreview, scenarios }: 
                   type="checkbox"
                   id={i === 0 ? 'namespaces' : undefined}
                   checked={chosen.has(name)}
-                  onChange={(event) => choose(name, event.currentTarget.checked)}
+                  onChange={() => onForm({ namespaces: toggled(form.namespaces, name) })}
                 />{' '}
                 <bdi>{name}</bdi>
               </label>
