@@ -2,6 +2,7 @@
 import { useState } from 'preact/hooks';
 import { useStart } from '../live/use-live.ts';
 import type { NewExecution } from '../live/world.ts';
+import { TextInput } from './field.tsx';
 
 interface Request {
   readonly namespace: string;
@@ -36,22 +37,3 @@ export function useTypedName(name: string) {
     missing: typed.trim() === name ? undefined : `Type ${name} first.`,
   };
 }
-
-interface TextInputProps {
-  readonly label: string;
-  readonly value: string;
-  readonly onValue: (value: string) => void;
-}
-export const TextInput = ({ label, value, onValue }: TextInputProps) => (
-  <label>
-    <span>{label}</span>
-    <input
-      value={value}
-      maxLength={1024}
-      onInput={(event) => onValue(event.currentTarget.value)}
-      autocomplete="off"
-      autocapitalize="none"
-      spellcheck={false}
-    />
-  </label>
-);

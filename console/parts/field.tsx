@@ -81,16 +81,27 @@ export const Checkbox = ({ class: name, checked, onChange, children }: CheckboxP
 export const toggled = (list: readonly string[], item: string): string[] =>
   list.includes(item) ? list.filter((one) => one !== item) : [...list, item];
 
-interface SearchProps {
-  /** The label for screen readers. */
+interface TextInputProps {
   readonly label: string;
-  readonly hint: string;
   readonly value: string;
   readonly onValue: (value: string) => void;
 }
+export const TextInput = ({ label, value, onValue }: TextInputProps) => (
+  <label>
+    <span>{label}</span>
+    <input
+      value={value}
+      maxLength={1024}
+      onInput={(event) => onValue(event.currentTarget.value)}
+      autocomplete="off"
+      autocapitalize="none"
+      spellcheck={false}
+    />
+  </label>
+);
 
-/** A search field that filters the content below it. */
-export const Search = ({ label, hint, value, onValue }: SearchProps) => (
+/** A search field that filters the content below it. Its label is for screen readers. */
+export const Search = ({ label, hint, value, onValue }: TextInputProps & { readonly hint: string }) => (
   <label class="search">
     <span class="hidden">{label}</span>
     <input

@@ -8,9 +8,8 @@ import { describeCancellation, tooLateToCancel } from '../../../src/domain/recor
 import type { ConsoleExecution } from '../../live/executions.ts';
 import { useAction, useLive, useWorld } from '../../live/use-live.ts';
 import { Button } from '../../parts/button.tsx';
-import { TextInput } from '../../parts/confirmation.tsx';
 import { Dialog } from '../../parts/dialog.tsx';
-import { NO_CHOICE, Select } from '../../parts/field.tsx';
+import { NO_CHOICE, Select, TextInput } from '../../parts/field.tsx';
 import { ErrorMessage } from '../../parts/notice.tsx';
 import { placeOf, stepName } from './timeline.ts';
 

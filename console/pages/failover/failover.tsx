@@ -25,9 +25,9 @@ import {
   failoverWarnings,
   previewFailover,
 } from '../../../src/domain/views/overview/previews.ts';
-import { TextInput, useConfirmedStart } from '../../parts/confirmation.tsx';
+import { useConfirmedStart } from '../../parts/confirmation.tsx';
 import { Dialog } from '../../parts/dialog.tsx';
-import { Checkbox, Select, toggled } from '../../parts/field.tsx';
+import { Checkbox, Select, TextInput, toggled } from '../../parts/field.tsx';
 import { formatMessage } from '../../parts/names.ts';
 import { Message, Notice, Paragraph, Paragraphs } from '../../parts/notice.tsx';
 import { OUTCOME_MARKS, State } from '../../parts/state.tsx';

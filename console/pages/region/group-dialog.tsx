@@ -10,9 +10,9 @@ import {
 } from '../../../src/domain/views/region/plan.ts';
 import { useWorld } from '../../live/use-live.ts';
 import { Button } from '../../parts/button.tsx';
-import { TextInput, useConfirmedStart } from '../../parts/confirmation.tsx';
+import { useConfirmedStart } from '../../parts/confirmation.tsx';
 import { Dialog } from '../../parts/dialog.tsx';
-import { toggled } from '../../parts/field.tsx';
+import { TextInput, toggled } from '../../parts/field.tsx';
 import { count, formatMessage } from '../../parts/names.ts';
 import { LeftOut, PlanTable } from './plan-table.tsx';
 
