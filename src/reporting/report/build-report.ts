@@ -73,8 +73,7 @@ export function recordOf({ object, spec, status }: EndedExecution, version: stri
     })),
     ...measuredOf(report),
     warnings: [...(report?.warnings ?? [])],
-    ...(report?.notes && { notes: report.notes }),
-    ...(plan === undefined ? {} : { plan: planOf(plan) }),
+    ...definedFields({ notes: report?.notes, plan: plan && planOf(plan) }),
     versions: { antipode: version },
   };
 }
