@@ -13,12 +13,9 @@ const MAX_KEY_BYTES = 64;
  */
 export function signatureOf(secret: string, id: string, seconds: number, body: string): string | undefined {
   const keys = secret.trim().split(/\s+/).map(keyOf);
-  const signatures = keys.flatMap((key) =>
-    key === undefined
-      ? []
-      : `v1,${createHmac('sha256', key).update(`${id}.${seconds}.${body}`).digest('base64')}`,
-  );
-  return signatures.length < keys.length ? undefined : signatures.join(' ');
+  if (!keys.every((key) => key !== undefined)) return undefined;
+  const content = `${id}.${seconds}.${body}`;
+  return keys.map((key) => `v1,${createHmac('sha256', key).update(content).digest('base64')}`).join(' ');
 }
 
 /**
