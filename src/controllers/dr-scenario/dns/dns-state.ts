@@ -88,11 +88,8 @@ function checkedState(
     return { kind: 'Unchecked', message };
   }
   const worst = WORST_FIRST.find(({ state }) => checkedRecords.some((name) => name.state === state));
-  if (worst === undefined)
-    return { kind: 'Served', message: checkedRecords.map(({ message }) => message).join('; ') };
-  const { state, kind } = worst;
-  const messages = checkedRecords.filter((name) => name.state === state).map(({ message }) => message);
-  return { kind, message: messages.join('; ') };
+  const shown = worst ? checkedRecords.filter(({ state }) => state === worst.state) : checkedRecords;
+  return { kind: worst?.kind ?? 'Served', message: shown.map(({ message }) => message).join('; ') };
 }
 
 const WORST_FIRST = [
