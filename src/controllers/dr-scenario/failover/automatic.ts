@@ -24,8 +24,9 @@ export function failoverFacts(
   activeRegion: string | undefined,
   now: Instant,
 ): FailoverFacts {
-  const { placement, attemptedPlacement } = inputs.parsed.status;
-  const fenced = fencingStateOf(inputs.parsed.status);
+  const { status } = inputs.parsed;
+  const { placement, attemptedPlacement } = status;
+  const fenced = fencingStateOf(status);
   const hiddenMove = inputs.doubt?.isUnreadable === true ? inputs.doubt.message : undefined;
   // A failover replaces nothing in the region that an unconfirmed move has left, so it need not wait for the answer.
   const mayRunInRecovery =
@@ -33,11 +34,7 @@ export function failoverFacts(
     fenced?.kind === 'Undecided' &&
     (placement.unconfirmed !== true || attemptedPlacement !== undefined);
   return {
-    ...protectionFactsOf(
-      { uid: inputs.object.metadata.uid, status: inputs.parsed.status },
-      inputs.executions,
-      spec,
-    ),
+    ...protectionFactsOf({ uid: inputs.object.metadata.uid, status }, inputs.executions, spec),
     isProvided: isProvided(inputs.parsed),
     undecided: mayRunInRecovery ? fenced.message : hiddenMove,
     arrivedAt: placement?.active.region === spec.source.region ? fromRfc3339(placement.startedAt) : undefined,
