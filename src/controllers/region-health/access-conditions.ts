@@ -86,13 +86,10 @@ function credentials({ access, controlPlane }: RegionCheckResults, now: Instant)
   const type = 'CredentialsCurrent';
   if (access.kind === 'unavailable') return update(type, 'Unknown', access.reason, access.message);
   const { credentialsEnd: end, identity } = access;
-  if (identity?.problem !== undefined && end !== undefined)
-    return {
-      type,
-      status: 'False',
-      reason: 'CredentialsNotRenewed',
-      message: `the ${identity.provider} token is not being renewed: ${identity.problem}. From ${toRfc3339(end.at)}, Antipode cannot replicate from, restore to or fence this region. Repair the identity, or run kubectl dr region add ${access.cluster.name} --context CONTEXT --auth token`,
-    };
+  if (identity?.problem !== undefined && end !== undefined) {
+    const message = `the ${identity.provider} token is not being renewed: ${identity.problem}. From ${toRfc3339(end.at)}, Antipode cannot replicate from, restore to or fence this region. Repair the identity, or run kubectl dr region add ${access.cluster.name} --context CONTEXT --auth token`;
+    return update(type, 'False', 'CredentialsNotRenewed', message);
+  }
   const isCurrent = identity !== undefined || end === undefined || elapsed(now, end.at) > warningPeriod(end);
   if (isCurrent && controlPlane.kind === 'silent' && controlPlane.reason === 'Unauthorized') {
     const message = 'the API server rejects the credentials, although they have not expired';
