@@ -1,7 +1,7 @@
 /** Fills in the policy that `scan` suggests, and waits until it protects the source. */
 
 import { fieldsAt } from '../../api/fields.ts';
-import type { KubeObject } from '../../api/object.ts';
+import { annotated, type KubeObject } from '../../api/object.ts';
 import { API_VERSION } from '../../api/v1alpha1/common.ts';
 import { drPolicySpec, drPolicyStatus } from '../../api/v1alpha1/dr-policy.ts';
 import { storedScenario } from '../../api/v1alpha1/stored.ts';
@@ -66,9 +66,7 @@ export async function planPolicy(plan: Plan, options: InstallOptions, run: Run):
     const isAccepted =
       options.yes ??
       /^\s*y(es)?\s*$/i.test((await run.ask?.(`Protect ${source.name} with this policy? [y/N] `)) ?? '');
-    return isAccepted
-      ? { ...policy, metadata: { ...policy.metadata, annotations: { [AWAITED_ANNOTATION]: 'true' } } }
-      : undefined;
+    return isAccepted ? annotated(policy, { [AWAITED_ANNOTATION]: 'true' }) : undefined;
   };
   return { text: `${options.yes ? 'create' : 'offer'} a policy for all of ${source.name}`, choose };
 }
