@@ -16,8 +16,8 @@ import { bucketOf } from '../../domain/objects/point-format/store-url.ts';
 import { isDefaultStorageClass } from '../../domain/objects/storage-class.ts';
 import { IGNORE_LABEL } from '../../domain/views/policy/generate.ts';
 import { discardVolumeOf } from '../../replication/volumes/persistent-volumes.ts';
-import type { Cluster } from '../../system/kube/cluster.ts';
-import { listOf } from '../../system/kube/requests.ts';
+import type { Cluster, ListOptions } from '../../system/kube/cluster.ts';
+import { type KindName, listOf } from '../../system/kube/requests.ts';
 import {
   NAMESPACES,
   PERSISTENT_VOLUMES,
@@ -211,30 +211,20 @@ export async function removeVolumeChecks(plan: Plan, bucket: Bucket | undefined,
   const source = plan.source.release.site.cluster;
   // The mover's checks run in the source while there is no recovery cluster.
   const recovery = plan.recovery?.release.site.cluster ?? source;
+  const removeListed = async (cluster: Cluster, kind: KindName, selection: ListOptions) =>
+    removeAll(cluster, await listOf(cluster, kind, selection, signal), run);
   for (const check of await findVolumeChecks(source, signal)) {
     const [{ name }, namespace = ''] = [check.metadata, textAt(check, 'metadata', 'labels', CHECK_LABEL)];
     const labelSelector = selectorOf(namespace, name);
-    await removeAll(
-      objective,
-      [{ apiVersion: API_VERSION, kind: SCENARIOS.kind, metadata: { namespace, name } }],
-      run,
-    );
+    const scenario = { apiVersion: API_VERSION, kind: SCENARIOS.kind, metadata: { namespace, name } };
+    await removeAll(objective, [scenario], run);
     // The operator deletes a point's snapshots with it.
-    await removeAll(
-      objective,
-      await listOf(objective, { group: GROUP, kind: 'RecoveryPoint' }, { namespace, labelSelector }, signal),
-      run,
-    );
+    await removeListed(objective, { group: GROUP, kind: 'RecoveryPoint' }, { namespace, labelSelector });
     const filled = { namespace: MOVER_NAMESPACE, labelSelector };
-    await removeAll(
-      recovery,
-      await listOf(recovery, PODS, { ...filled, labelSelector: CHECK_LABEL }, signal),
-      run,
-    );
+    await removeListed(recovery, PODS, { ...filled, labelSelector: CHECK_LABEL });
     for (const pvc of await listOf(recovery, PVCS, filled, signal))
       await discardVolumeOf(pvc, recovery, signal);
-    for (const kind of [PODS, PVCS, SECRETS])
-      await removeAll(recovery, await listOf(recovery, kind, filled, signal), run);
+    for (const kind of [PODS, PVCS, SECRETS]) await removeListed(recovery, kind, filled);
     const store = bucket?.store;
     if (store === undefined) progress(run, `  You can delete the folder ${name} in the bucket.`);
     else for (const key of await store.list(`${name}/`, signal)) await store.remove(key, signal);
