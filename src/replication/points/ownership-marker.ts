@@ -83,13 +83,8 @@ export async function recordVerification(
 ): Promise<void> {
   const before = await readMarker(store, name, signal);
   if (before === undefined) return;
-  await writeRecord(
-    store,
-    RECORDS.ownershipMarker,
-    ownershipMarkerKey(name),
-    { ...before, verified },
-    signal,
-  );
+  const marker = { ...before, verified };
+  await writeRecord(store, RECORDS.ownershipMarker, ownershipMarkerKey(name), marker, signal);
 }
 
 /** @returns undefined if the marker is missing or damaged. @throws StoreError */
@@ -123,12 +118,8 @@ export async function withConfirmation<Known extends Point>(
   store: Store,
   signal: AbortSignal,
 ): Promise<Known & { readonly confirmedAt?: string }> {
-  const record = await orError(
-    readRecord(store, RECORDS.confirmation, confirmationKey(point.name), signal),
-    StoreError,
-    signal,
-  );
-  return !(record instanceof StoreError) && record?.digest === point.digest
-    ? { ...point, confirmedAt: record.at }
-    : point;
+  const reading = readRecord(store, RECORDS.confirmation, confirmationKey(point.name), signal);
+  const record = await orError(reading, StoreError, signal);
+  if (record instanceof StoreError || record?.digest !== point.digest) return point;
+  return { ...point, confirmedAt: record.at };
 }
