@@ -1,4 +1,5 @@
 /** The preflight checks that only a Restore of objects needs. */
+import { isPresent } from '../../../api/object.ts';
 import { companionsOf } from '../../../domain/data/databases/consistency-groups.ts';
 import { deployerWarnings, partialDatabases } from '../../../domain/executions/restore-checks.ts';
 import { liveObjects } from '../../../recovery/fencing/divergence/leftover-objects.ts';
@@ -28,18 +29,11 @@ export async function checkDatabases(
     created.map(({ claim }) => claim),
     cache.point.allVolumes ?? point.manifest.volumes ?? [],
   );
-  const live = await liveObjects(
-    target,
-    others.map(({ claim }) => claim),
-    signal,
-  );
-  const kept = new Set(
-    live.flatMap(({ key, object }) => (object.metadata.deletionTimestamp === undefined ? key : [])),
-  );
-  const { problems, warnings } = partialDatabases(
-    created,
-    others.filter(({ claim }) => kept.has(claim)),
-  );
+  const keys = others.map(({ claim }) => claim);
+  const live = await liveObjects(target, keys, signal);
+  const present = new Set(live.flatMap(({ key, object }) => (isPresent(object) ? key : [])));
+  const kept = others.filter(({ claim }) => present.has(claim));
+  const { problems, warnings } = partialDatabases(created, kept);
   return { findings: problems, notes: warnings };
 }
 
