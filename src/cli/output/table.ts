@@ -27,13 +27,10 @@ export function table(rows: readonly (readonly string[])[], indent = ''): readon
 }
 
 /** A titled table of escaped cells, or nothing without rows. */
-export const section = (title: string, rows: readonly (readonly string[])[]): string =>
-  rows.length === 0
-    ? ''
-    : `\n${title}\n${table(
-        rows.map((row) => row.map(line)),
-        '  ',
-      ).join('\n')}\n`;
+export function section(title: string, rows: readonly (readonly string[])[]): string {
+  const escaped = rows.map((row) => row.map(line));
+  return rows.length === 0 ? '' : `\n${title}\n${table(escaped, '  ').join('\n')}\n`;
+}
 
 /** Separates the blocks that have lines with a blank line. */
 export const paragraphs = (blocks: readonly (readonly string[])[]): string =>
