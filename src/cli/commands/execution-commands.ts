@@ -71,10 +71,11 @@ async function confirmFailover(
   const recoveryPoint = options.point ?? 'latest';
   const preview = previewFailover(facts, recoveryPoint);
   const { from, to } = preview;
-  const refusal = expectedRefusal(facts, { ...options, kind: 'Failover', recoveryPoint });
+  const request = { ...options, kind: 'Failover', recoveryPoint } as const;
+  const refusal = expectedRefusal(facts, request);
   if (refusal?.rule === 'MuchVanished' || refusal?.rule === 'VolumeDataMissing')
     return problem(`${name} cannot fail over: ${refusal.message}`);
-  const prediction = predict(facts, { ...options, kind: 'Failover', recoveryPoint });
+  const prediction = predict(facts, request);
   const isPredicted = refusal === undefined && preview.point !== undefined;
   const lines = [
     `recovery point: ${preview.point ?? preview.noPoint}`,
@@ -87,13 +88,8 @@ async function confirmFailover(
     // The cause may be gone by the time the user confirms, so the operator decides.
     ...(refusal === undefined ? [] : [`expected to be refused: ${refusal.message}`]),
   ];
-  return announceAndConfirm(
-    `Failover of ${name} from ${from} to ${to}`,
-    lines,
-    [name, 'fail over'],
-    options,
-    cli,
-  );
+  const title = `Failover of ${name} from ${from} to ${to}`;
+  return announceAndConfirm(title, lines, [name, 'fail over'], options, cli);
 }
 
 function describeSource({ from, source, closes, selfFences }: FailoverPreview, isLatest: boolean): string {
