@@ -72,14 +72,8 @@ export async function deliverToWebhook(
     if (connection.kind === 'unusable') return connection.message;
     const accepted: StatusNotification[] = [];
     for (const digest of due.slice(first, first + BATCH_SIZE)) {
-      const posted = await postNotice(
-        format,
-        combined(digest),
-        receiver,
-        connection,
-        deps.clock.now(),
-        signal,
-      );
+      const notice = combined(digest);
+      const posted = await postNotice(format, notice, receiver, connection, deps.clock.now(), signal);
       if (posted.kind === 'taken') accepted.push(...digest);
       else problem = posted.message;
       // A receiver that rejects one notification may accept the next. An unavailable one accepts none.
