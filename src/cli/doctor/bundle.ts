@@ -157,11 +157,8 @@ function readLogs(reader: Reader, pod: KubeObject): Promise<readonly Fields[]> {
   );
   return inParallel(runs, 2, async (run) => {
     const path = `${objectPath(PODS, pod.metadata)}/log${query({ ...run, tailLines: LOG_LINES })}`;
-    const log = await attempt(
-      reader,
-      `log of ${pod.metadata.name} in ${cluster.name}`,
-      cluster.raw(path, signal),
-    );
+    const what = `log of ${pod.metadata.name} in ${cluster.name}`;
+    const log = await attempt(reader, what, cluster.raw(path, signal));
     return { ...run, lines: log === undefined ? undefined : logEntries(log) };
   });
 }
@@ -173,11 +170,8 @@ async function list(
 ): Promise<readonly KubeObject[] | undefined> {
   const { cluster, signal, omitted } = reader;
   const what = `${type.resource} in ${[cluster.name, selection.namespace ?? []].flat().join('/')}`;
-  const found = await attempt(
-    reader,
-    what,
-    cluster.list(type, { ...selection, transform: withoutManagedFields }, signal),
-  );
+  const listing = cluster.list(type, { ...selection, transform: withoutManagedFields }, signal);
+  const found = await attempt(reader, what, listing);
   if (found === undefined) return undefined;
   const limit = LIMITS[type.kind] ?? Infinity;
   if (found.items.length > limit)
