@@ -235,13 +235,10 @@ async function showsAddressProvider(cluster: Cluster, reading: Reading): Promise
 }
 
 async function leftBehind({ request, restored, recovery, signal }: PlatformCheck) {
-  const notes = await inParallel(addOnState(objectsIn(restored)), 3, async (object) =>
-    leftBehindNotes(
-      object,
-      await readIfAllowed(refOf(object), recovery, signal),
-      request.spec.recovery.region,
-    ),
-  );
+  const notes = await inParallel(addOnState(objectsIn(restored)), 3, async (object) => {
+    const there = await readIfAllowed(refOf(object), recovery, signal);
+    return leftBehindNotes(object, there, request.spec.recovery.region);
+  });
   return notes.flat();
 }
 
