@@ -1,11 +1,12 @@
 /** Names the operators that ran in the target before a CRD was restored. Some check only at their start which kinds exist. */
+
 import { arrayAt, textAt } from '../../../api/fields.ts';
 import { type KubeObject, refOf } from '../../../api/object.ts';
 import { RECOVERY_POINT_ANNOTATION } from '../../../api/ownership.ts';
 import { firstFew } from '../../../domain/base/first-few.ts';
 import { type Clock, seconds } from '../../../domain/base/time.ts';
 import { allowsWatch } from '../../../domain/data/platform/controllers.ts';
-import { matches, selectorAt } from '../../../domain/objects/labels.ts';
+import { podsOfWorkload } from '../../../domain/data/workloads/unready-pods.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { listOf, MAX_PARALLEL_REQUESTS } from '../../../system/kube/requests.ts';
 import { CRDS, PODS } from '../../../system/kube/resource-types.ts';
@@ -57,9 +58,8 @@ export async function lateCrdNotes(
 
 /** @returns when each running container of the workload started, in RFC 3339. @throws KubeError */
 async function containerStarts(workload: KubeObject, cluster: Cluster, signal: AbortSignal) {
-  const selector = selectorAt(workload, 'spec', 'selector');
-  return (await listOf(cluster, PODS, { namespace: workload.metadata.namespace ?? '' }, signal))
-    .filter(({ metadata }) => selector !== undefined && matches(selector, metadata.labels ?? {}))
+  const pods = await listOf(cluster, PODS, { namespace: workload.metadata.namespace ?? '' }, signal);
+  return podsOfWorkload(workload, pods)
     .flatMap((pod) => arrayAt(pod, 'status', 'containerStatuses'))
     .flatMap((status) => textAt(status, 'state', 'running', 'startedAt') ?? []);
 }
