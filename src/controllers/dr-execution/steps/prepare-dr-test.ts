@@ -2,10 +2,11 @@
 
 import { arrayAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey, parseRefKey } from '../../../api/object.ts';
-import { alike, uniqueBy } from '../../../domain/base/alike.ts';
+import { alike } from '../../../domain/base/alike.ts';
 import { firstFew } from '../../../domain/base/first-few.ts';
 import { controllersOfKind } from '../../../domain/data/platform/controllers.ts';
 import { namespacesOf } from '../../../domain/data/transforms/test-namespaces.ts';
+import { distinct } from '../../../domain/data/volumes/scheduling.ts';
 import { egressWarnings } from '../../../domain/executions/dr-test/allowed-egress.ts';
 import { confinedClients } from '../../../domain/executions/dr-test/api-clients.ts';
 import { canGuard } from '../../../domain/executions/dr-test/isolation-guard.ts';
@@ -100,10 +101,8 @@ function describeUnguarded(objects: readonly KubeObject[]): readonly string[] {
   ];
 }
 
-function tolerationsOf(objects: readonly KubeObject[]): readonly unknown[] {
-  const all = objects.flatMap(podTemplatesOf).flatMap(({ spec }) => arrayAt(spec, 'tolerations'));
-  return uniqueBy(all, (toleration) => JSON.stringify(toleration));
-}
+const tolerationsOf = (objects: readonly KubeObject[]): readonly unknown[] =>
+  distinct(objects.flatMap(podTemplatesOf).flatMap(({ spec }) => arrayAt(spec, 'tolerations')));
 
 /** The kinds that Pods or PVCs reference by name. */
 const REFERENCED_KINDS = ['StorageClass.storage.k8s.io', 'RuntimeClass.node.k8s.io'];
