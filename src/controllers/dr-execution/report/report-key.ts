@@ -4,7 +4,7 @@
  */
 
 import { textAt } from '../../../api/fields.ts';
-import { KubeError } from '../../../system/kube/errors.ts';
+import { isKubeError } from '../../../system/kube/errors.ts';
 import { createIfAbsent, secretReader } from '../../../system/kube/requests.ts';
 import { type KeyTexts, readPrivateKey, type SigningKey } from '../../../system/signing/keys.ts';
 import type { Deps } from '../../deps.ts';
@@ -34,14 +34,11 @@ export async function reportKey(
   const { privateKey, publicKey } = makeKeyPair();
   const pair = { [PRIVATE]: btoa(privateKey), [PUBLIC]: btoa(publicKey) };
   const metadata = { name: REPORT_KEY_SECRET, namespace };
+  const secret = { apiVersion: 'v1', kind: 'Secret', metadata, type: 'Opaque', data: pair };
   try {
-    await createIfAbsent(
-      { apiVersion: 'v1', kind: 'Secret', metadata, type: 'Opaque', data: pair },
-      objective,
-      signal,
-    );
+    await createIfAbsent(secret, objective, signal);
   } catch (error) {
-    if (!(error instanceof KubeError) || error.code !== 'Forbidden') throw error;
+    if (!isKubeError(error, 'Forbidden')) throw error;
     throw new ReportKeyError(
       `cannot sign reports: the operator is not allowed to create Secret ${namespace}/${REPORT_KEY_SECRET}. To grant the RBAC permission, upgrade its chart (${error.message})`,
       { cause: error },
