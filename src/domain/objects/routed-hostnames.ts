@@ -80,11 +80,8 @@ const ANNOTATIONS: readonly string[] = [
  */
 export function hostnamesRoutedBy(object: KubeObject): readonly string[] {
   const annotated = ANNOTATIONS.flatMap((name) => object.metadata.annotations?.[name]?.split(',') ?? []);
-  return [
-    ...new Set(
-      [...annotated.map((name) => name.trim()).filter(Boolean), ...ownNames(object)].map(normalised),
-    ),
-  ];
+  const names = [...annotated.map((name) => name.trim()).filter(Boolean), ...ownNames(object)];
+  return [...new Set(names.map(normalised))];
 }
 
 /** Host names are compared in lower case and without a trailing dot. */
