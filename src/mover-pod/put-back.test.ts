@@ -30,7 +30,7 @@ async function putBackLedger(answer: (...command: Parameters<Restic>) => ResticR
   return { result, hasLedger: existsSync(join(volume, 'ledger')) };
 }
 
-test('the repository for the replaced files is created if no copy has used the current key yet', async () => {
+test('a missing repository is not created, because a first copy may be creating it too', async () => {
   let exists = false;
 
   const outcome = await putBackLedger(([command = '']) => {
@@ -38,7 +38,7 @@ test('the repository for the replaced files is created if no copy has used the c
     return exists || !['cat', 'backup'].includes(command) ? undefined : { ...DONE, code: EXIT.noRepository };
   });
 
-  expect(outcome).toEqual({ result: CHANGED, hasLedger: true });
+  expect(outcome).toMatchObject({ result: { reason: 'NoRepository' }, hasLedger: false });
 });
 
 test.for(['ls', 'restore'])('data that a prune moves during %s is no damage', async (reading) => {

@@ -67,9 +67,7 @@ async function attempt(operation: PutBackOperation, place: Place): Promise<Mover
   const [{ source }, { keeper }] = [operation, place];
   try {
     // This writes a lock, so nothing is replaced while the bucket would refuse the replaced files.
-    const opened = await withUnlock(keeper, { endedHosts: [] }, () => keeper(['cat', 'config']));
-    // After a key rotation, no copy may have created the repository yet.
-    check(opened.code === EXIT.noRepository ? await keeper(['init']) : opened);
+    check(await withUnlock(keeper, { endedHosts: [] }, () => keeper(['cat', 'config'])));
     // The replaced files are usually in the newest copy too, and restic uploads nothing that its index lists.
     const damage = await findMissingPacks(keeper);
     if (damage !== undefined) return await unlessStaleIndex(damage, keeper);

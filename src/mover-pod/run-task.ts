@@ -20,7 +20,7 @@ import { backUpWithCopies, saveOverlay } from './overlay.ts';
 import { prune, unlessStaleIndex, withCurrentIndex } from './prune.ts';
 import { putBack } from './put-back.ts';
 import { restoreOrReplacement } from './replacement.ts';
-import { createRestic, type MoverContext } from './restic.ts';
+import { createRestic, EXIT, failureOf, type MoverContext } from './restic.ts';
 import { copySeed } from './seed.ts';
 import { asSource } from './server-folders.ts';
 import { checkSqlite } from './sqlite/check.ts';
@@ -49,6 +49,10 @@ export async function runTask(
     return (await import('./blocks/run-task.ts')).runBlockTask(operation, parsed.data, context);
   const scratch = pathOf('scratch');
   const restic = createRestic(parsed.data, scratch, context);
+  if (operation.kind === 'Init') {
+    const run = await restic(['init']);
+    return run.code === EXIT.ok ? { kind: 'Checked' } : failureOf(run);
+  }
   if (operation.kind === 'Forget') return prune(operation, restic);
   if (operation.kind === 'Check') return unlessStaleIndex(await checkSlice(operation.slice, restic), restic);
   const volume = pathOf('volume');

@@ -10,6 +10,7 @@ import type { PutBackOperation } from '../domain/data/mover/task.ts';
 import type { Guard } from '../domain/data/points/last-good-data.ts';
 import type { PointVolume, ResticCopy } from '../domain/objects/point-format/point.ts';
 import type { Cluster } from '../system/kube/cluster.ts';
+import type { ScenarioIdentity } from './scenario.ts';
 
 export interface MaintenanceTask {
   readonly task: 'Restore' | 'Check' | 'Prune';
@@ -87,6 +88,7 @@ export type SqliteCheckState =
   | { readonly kind: 'starting' | 'running' | 'failed'; readonly message: string };
 
 export interface PutBackRequest extends Pick<SqliteCheck, 'region' | 'point' | 'volumes'> {
+  readonly scenario: ScenarioIdentity;
   /** The live PVC, and the Pods that use it. */
   readonly claim: KubeObject;
   readonly users: readonly KubeObject[];

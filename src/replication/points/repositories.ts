@@ -1,6 +1,6 @@
 /** Reads the snapshots and the health record of a restic repository directly from the store, without a Pod. */
 
-import { snapshotKey, snapshotsOf } from '../../domain/data/mover/repository.ts';
+import { REPOSITORY_MARKERS, snapshotKey, snapshotsOf } from '../../domain/data/mover/repository.ts';
 import type { RepositoryHealth } from '../../domain/data/mover/repository-health.ts';
 import { type CopySnapshots, snapshotId } from '../../domain/objects/point-format/copy-records.ts';
 import { orError } from '../../system/runtime/deadline.ts';
@@ -23,6 +23,17 @@ export async function readHealth(
   const from = recently(store, age);
   return (await readRecord(from, RECORDS.repositoryHealth, healthKey(repository), signal)) ?? {};
 }
+
+/** Call it before anything is written to the repository. @throws StoreError */
+export async function markRepository(store: Store, repository: string, signal: AbortSignal): Promise<void> {
+  const marker = REPOSITORY_MARKERS + repository;
+  if ((await emptyIfOversized(recently(store, 'marker').get(marker, signal))) === undefined)
+    await store.put(marker, new Uint8Array(), signal);
+}
+
+/** The marked repositories whose names begin with `prefix`. @throws StoreError */
+export const repositoriesIn = async (store: Store, prefix: string, signal: AbortSignal): Promise<string[]> =>
+  (await store.list(REPOSITORY_MARKERS + prefix, signal)).map((key) => key.slice(REPOSITORY_MARKERS.length));
 
 /** The IDs of a repository's snapshots. @throws StoreError */
 export async function snapshotsIn(

@@ -17,6 +17,7 @@ export interface Slots {
   run<T>(request: SlotRequest, signal: AbortSignal, work: () => Promise<T>): Promise<T>;
   /** For work that outlasts one call. @returns a function that must be called once to free the slot */
   take(request: SlotRequest, signal: AbortSignal): Promise<() => void>;
+  isTaken(key: string): boolean;
   isAwaited(key: string): boolean;
 }
 
@@ -81,6 +82,7 @@ export function createSlots(): Slots {
   };
   return {
     take: (request, signal) => acquire(request, signal).then(() => () => release(request)),
+    isTaken: (key) => running.has(key),
     isAwaited: (key) => [...waiting].some((waiter) => waiter.key === key),
     run: async (request, signal, work) => {
       await acquire(request, signal);

@@ -146,6 +146,10 @@ function* stagesOf(
     case 'Provision':
       yield 'nothing';
       return { kind: 'Checked' };
+    case 'Init':
+      yield 'write';
+      restic.openOrCreate();
+      return { kind: 'Checked' };
     case 'Backup': {
       const volume = mounted(volumeMountOf(volumeIndex));
       const disk =

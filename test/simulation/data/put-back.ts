@@ -20,7 +20,7 @@ export function* putBack(
   keeper: Restic,
 ): Stages {
   yield 'write';
-  keeper.openOrCreate();
+  keeper.open();
   yield* uploadReplaced(disk, keeper);
 
   yield 'read';

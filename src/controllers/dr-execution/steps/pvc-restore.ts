@@ -287,7 +287,7 @@ async function putBackRequest(
   const problem = whyNotPutBack({ ...found, path, copy, databases, scenario });
   if (problem !== undefined) return problem;
   const { restic } = copy;
-  const request = { ...found, region, volumes, restic };
+  const request = { ...found, region, volumes, restic, scenario: context.identity };
   const operation = { id: idOf(context), path };
   if (undo === undefined) return { ...request, operation: { ...operation, source: sourceOf(restic) } };
   const object = await deps.objective.get(EXECUTIONS, { namespace, name: undo }, signal);

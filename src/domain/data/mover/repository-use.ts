@@ -13,6 +13,7 @@ const USES: Record<MoverTask['operation']['kind'], RepositoryUse> = {
   RestoreBlocks: 'Read',
   Check: 'Read',
   PutBack: 'Read',
+  Init: 'Add',
   Backup: 'Add',
   BackupOverlay: 'Add',
   BackupBlocks: 'Add',

@@ -232,6 +232,9 @@ export type BlockRestoreOperation = z.infer<typeof blockRestore>;
 /** Does nothing. Scheduling its Pod makes a StorageClass with WaitForFirstConsumer create the volume. */
 const provision = z.object({ kind: z.literal('Provision') });
 
+/** Creates the repository for a restore's replaced files, if no copy has. */
+const init = z.object({ kind: z.literal('Init') });
+
 const forget = z.object({
   kind: z.literal('Forget'),
   /** Only these may be deleted. They were listed before `keep` was read. */
@@ -275,6 +278,7 @@ export const moverTask = z.object({
     blockBackup,
     blockRestore,
     provision,
+    init,
     forget,
     check,
     checkSqlite,

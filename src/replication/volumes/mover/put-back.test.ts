@@ -7,16 +7,19 @@ import { anObject } from '../../../../test/support/objects.ts';
 import { silent } from '../../../../test/support/silent-log.ts';
 import { directoryStore } from '../../../../test/support/store/directory-store.ts';
 import { aKey, keyringOf } from '../../../../test/support/store/keyring.ts';
+import { at, parseJson, textAt } from '../../../api/fields.ts';
 import { millis } from '../../../domain/base/time.ts';
-import { REPOSITORIES, snapshotKey } from '../../../domain/data/mover/repository.ts';
-import { failure, type MoverResult } from '../../../domain/data/mover/task.ts';
+import { REPOSITORIES, rotatedRepository, snapshotKey } from '../../../domain/data/mover/repository.ts';
+import { failure, type MoverResult, TASK_FILE } from '../../../domain/data/mover/task.ts';
 import { keySecretData } from '../../../domain/objects/point-format/recovery-key.ts';
 import { systemClock } from '../../../system/clock.ts';
 import { createSlots } from '../../../system/runtime/slots.ts';
 import { sha256 } from '../../objects/digest.ts';
-import { readHealth } from '../../points/repositories.ts';
+import { readHealth, repositoriesIn } from '../../points/repositories.ts';
 import { REPOSITORY_ANNOTATION } from '../kinds.ts';
+import type { MoverDeps } from './access.ts';
 import { putBack } from './put-back.ts';
+import { lockKey } from './repository/repository-lock.ts';
 
 const { signal } = new AbortController();
 const clock: typeof systemClock = {
@@ -29,7 +32,18 @@ const DAMAGED = failure('RepositoryDamaged', 'ciphertext verification failed');
 /** A restore of a file from `repository`. */
 async function aRestore() {
   const kinds = { '': ['Pod', 'Secret', 'ConfigMap', 'PersistentVolume', 'PersistentVolumeClaim'] };
-  const memory = memoryCluster('eu-west', kinds);
+  const tasks: unknown[] = [];
+  const memory = memoryCluster('eu-west', kinds, (key, { objects }) => {
+    const task = textAt(objects.get(key), 'stringData', TASK_FILE);
+    if (task === undefined) return;
+    tasks.push(at(parseJson(task), 'operation'));
+    if (textAt(tasks.at(-1), 'kind') === 'Init') setResult({ kind: 'Checked' });
+  });
+  const setResult = (result: MoverResult): void => {
+    const terminated = { reason: 'Completed', message: JSON.stringify(result) };
+    const pod = objects.keys().find((key) => key.startsWith('Pod/')) ?? '';
+    memory.setStatus(pod, { containerStatuses: [{ name: 'mover', state: { terminated } }] });
+  };
   const { cluster: region, put, objects } = memory;
   const claim = anObject('PersistentVolumeClaim', 'shop/data', {
     metadata: { uid: 'data' },
@@ -43,8 +57,11 @@ async function aRestore() {
   const directory = mkdtempSync(join(tmpdir(), 'antipode-put-back-'));
   onTestFinished(() => rmSync(directory, { recursive: true }));
   const [store, file] = [directoryStore(directory), Uint8Array.of(1)];
-  for (const name of ['config', `keys/${sha256(file)}`, `snapshots/${snapshot}`])
-    await store.put(`${REPOSITORIES}${repository}/${name}`, file, signal);
+  const create = async (name: string): Promise<void> => {
+    for (const key of ['config', `keys/${sha256(file)}`, `snapshots/${snapshot}`])
+      await store.put(`${REPOSITORIES}${name}/${key}`, file, signal);
+  };
+  await create(repository);
   const [first, second] = [await aKey(), await aKey()];
   let keyring = keyringOf([first]);
   const mover = {
@@ -59,7 +76,7 @@ async function aRestore() {
   };
   const creator = { owner: { namespace: 'dr', name: 'shop', uid: 'u' }, store: 'points' };
   const operation = { id: 'restore1', path: '/ledger', source: { snapshot } };
-  const request = { mover, creator, region, claim, users: [], point: 'p', volumes: {}, operation };
+  const request = { mover, creator, copier: creator, region, claim, users: [], point: 'p', volumes: {}, operation };
   const step = () =>
     putBack(
       { ...request, restic: { repository, snapshot } } as unknown as Parameters<typeof putBack>[0],
@@ -67,17 +84,23 @@ async function aRestore() {
     );
   return {
     store,
+    tasks,
+    create,
+    lock: (name: string) =>
+      mover.slots.take({ key: lockKey(mover as unknown as MoverDeps, name), limit: 1 }, signal),
     start: step,
     annotate: (name: string) => {
       const annotations = { [REPOSITORY_ANNOTATION]: name };
       for (const pod of [...objects.values()].filter(({ kind }) => kind === 'Pod'))
         put({ ...pod, metadata: { ...pod.metadata, annotations } });
     },
-    rotateKey: () => (keyring = keyringOf([second, first])),
+    /** @returns the repository of the new key */
+    rotateKey: (): string => {
+      keyring = keyringOf([second, first]);
+      return rotatedRepository(repository, keyring);
+    },
     end: (result: MoverResult) => {
-      const terminated = { reason: 'Completed', message: JSON.stringify(result) };
-      const pod = objects.keys().find((key) => key.startsWith('Pod/')) ?? '';
-      memory.setStatus(pod, { containerStatuses: [{ name: 'mover', state: { terminated } }] });
+      setResult(result);
       return step();
     },
   };
@@ -110,8 +133,8 @@ test('damage is recorded, so that the next capture repairs it', async () => {
 });
 
 test("an earlier key's repository is not blamed for damage that may be in the current one", async () => {
-  const { store, start, rotateKey, end } = await aRestore();
-  rotateKey();
+  const { store, create, start, rotateKey, end } = await aRestore();
+  await create(rotateKey());
   await start();
 
   expect(await end(DAMAGED)).toMatchObject({ kind: 'failed' });
@@ -127,4 +150,29 @@ test('another failure of restic is retried, unless the snapshot is missing', asy
   await start();
 
   expect(await end(failure('ResticFailed', ''))).toMatchObject({ kind: 'failed' });
+});
+
+test("a new key's repository is created only while no copy has its lock, and is then found by a prune", async () => {
+  const { store, tasks, lock, start, rotateKey } = await aRestore();
+  const rotated = rotateKey();
+  const release = await lock(rotated);
+  expect(await start()).toMatchObject({ kind: 'waiting' });
+  expect(tasks).toEqual([]);
+
+  release();
+  await start();
+
+  expect(tasks).toEqual([{ kind: 'Init' }]);
+  expect(await repositoriesIn(store, 'dr.shop/', signal)).toEqual([rotated]);
+});
+
+test('files are put back beside a first copy, once that has created the repository', async () => {
+  const { tasks, create, lock, start, rotateKey } = await aRestore();
+  const rotated = rotateKey();
+  await lock(rotated);
+  await create(rotated);
+
+  await start();
+
+  expect(tasks).toMatchObject([{ kind: 'PutBack' }]);
 });

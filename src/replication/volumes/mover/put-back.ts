@@ -3,7 +3,7 @@
 import { textAt } from '../../../api/fields.ts';
 import { objectKey } from '../../../api/object.ts';
 import { explainFailure, startOfTask } from '../../../domain/data/mover/pod.ts';
-import { earlierRepositories } from '../../../domain/data/mover/repository.ts';
+import { earlierRepositories, REPOSITORIES } from '../../../domain/data/mover/repository.ts';
 import { isReadWriteMany } from '../../../domain/data/mover/source-node.ts';
 import type { FailureReason } from '../../../domain/data/mover/task.ts';
 import { snapshotTimeoutOf } from '../../../domain/data/volumes/snapshots.ts';
@@ -11,6 +11,8 @@ import { MOVER_NAMESPACE } from '../../../domain/objects/own-names.ts';
 import type { Observation } from '../../../domain/records/journal/reducer.ts';
 import { listOf } from '../../../system/kube/requests.ts';
 import { PODS } from '../../../system/kube/resource-types.ts';
+import { emptyIfOversized } from '../../../system/store/limits.ts';
+import { markRepository } from '../../points/repositories.ts';
 import type { PutBackRequest } from '../../volume-requests.ts';
 import { LIVE_LABEL, MOVER_LABEL, type PointOwner, REPOSITORY_ANNOTATION } from '../kinds.ts';
 import { volumeOfClaim } from '../persistent-volumes.ts';
@@ -19,13 +21,15 @@ import { type MoverAccess, type MoverDeps, moverAccess } from './access.ts';
 import { placementOf } from './backup/placement.ts';
 import { connectionFor, followMover } from './credentials.ts';
 import { moverId, moverMarks, moverSelector, uniqueName } from './marks.ts';
-import { startPod } from './pods.ts';
-import { removeMoverObjects } from './remove.ts';
+import { backgroundLimits, runPod, startPod } from './pods.ts';
+import { removeMoverObjects, withCleanup } from './remove.ts';
 import { currentRepository } from './repository/current-repository.ts';
 import { diagnose } from './repository/health.ts';
+import { exclusively, lockKey } from './repository/repository-lock.ts';
 import { createAlias } from './source-volumes.ts';
 
-type Request = PutBackRequest & { readonly mover: MoverDeps; readonly creator: PointOwner };
+/** `creator` stands for the restore, and `copier` for its scenario. */
+type Request = PutBackRequest & { readonly mover: MoverDeps } & Record<'creator' | 'copier', PointOwner>;
 
 const RETRIED: readonly FailureReason[] = ['Interrupted', 'Locked', 'Stalled', 'ResticFailed'];
 
@@ -88,6 +92,10 @@ async function start(
   const others = { namespace: MOVER_NAMESPACE, labelSelector: `${MOVER_LABEL}=${id}` };
   const [other] = await listOf(region, PODS, others, signal);
   if (other !== undefined) return { kind: 'waiting', message: `waiting for ${objectKey(other)} to stop` };
+  await markRepository(mover.store, keeper, signal);
+  // After a key rotation, no copy may have created it yet.
+  if ((await emptyIfOversized(mover.store.get(`${REPOSITORIES}${keeper}/config`, signal))) === undefined)
+    return create(request, keeper, access, signal);
   const volume = await volumeOfClaim(claim, region, signal);
   if (volume === undefined) return { kind: 'failed', message: 'its PersistentVolume is gone' };
   const inUse = { claim, volume, users, isQuiesced: false, clone: undefined, lastNode: restic.readOn?.node };
@@ -110,4 +118,28 @@ async function start(
   };
   await startPod(access, job, signal);
   return { kind: 'waiting', message: 'starting a mover Pod' };
+}
+
+/**
+ * Two concurrent `restic init` would leave two master keys. So this Pod runs with the repository's lock, and has the
+ * marks of a copy, so that the first copy after a restart of the operator removes it.
+ */
+async function create(
+  { mover, copier, region, point, volumes }: Request,
+  repository: string,
+  access: MoverAccess,
+  signal: AbortSignal,
+): Promise<Observation> {
+  const waiting = { kind: 'waiting', message: `creating repository ${repository}` } as const;
+  // A first copy creates it too, and may then hold the lock for hours.
+  if (mover.slots.isTaken(lockKey(mover, repository))) return waiting;
+  const [name, startedAt] = [uniqueName(mover, moverId(copier, repository)), mover.clock.now()];
+  const pod = { name, marks: moverMarks(copier, 'backup', point, repository) };
+  const job = { pod, repository, operation: { kind: 'Init' } as const, ...backgroundLimits(access, volumes) };
+  const selector = moverSelector(copier, 'backup', repository);
+  const run = () => withCleanup(access, selector, signal, () => runPod(access, job, {}, signal));
+  const result = await exclusively(mover, repository, signal, run);
+  if (result.kind !== 'Failed') return waiting;
+  const cause = await diagnose(result, { repository, startedAt }, mover, signal);
+  return { kind: 'blocked', message: explainFailure(cause, region.name) };
 }

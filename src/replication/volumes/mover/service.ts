@@ -64,7 +64,8 @@ export const moverOperations = (mover: MoverDeps, creatorFor: OwnerOf): Omit<Mov
     },
     checkSqlite: (request, owner, signal) =>
       checkSqlite({ ...request, mover, creator: creatorFor(owner) }, signal),
-    putBack: (request, owner, signal) => putBack({ ...request, mover, creator: creatorFor(owner) }, signal),
+    putBack: (request, owner, signal) =>
+      putBack({ ...request, mover, creator: creatorFor(owner), copier: creatorFor(request.scenario) }, signal),
     tendSetAside: (request, scenario, signal) =>
       tendSetAside({ ...request, mover, creator: creatorFor(scenario) }, signal),
   }),

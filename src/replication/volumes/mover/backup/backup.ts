@@ -11,7 +11,6 @@ import { afterSweep, dueSweep } from '../../../../domain/data/mover/daily-read.t
 import { explainFailure, type PodRequest } from '../../../../domain/data/mover/pod.ts';
 import {
   keyOfRepository,
-  REPOSITORY_MARKERS,
   snapshotKey,
   snapshotsOf,
 } from '../../../../domain/data/mover/repository.ts';
@@ -27,9 +26,8 @@ import type {
 import { contentIdOf } from '../../../../domain/data/mover/volume-evidence.ts';
 import { firstSnapshotTimeoutOf } from '../../../../domain/data/volumes/snapshots.ts';
 import type { ResticCopy } from '../../../../domain/objects/point-format/point.ts';
-import { emptyIfOversized } from '../../../../system/store/limits.ts';
-import { recently } from '../../../../system/store/recent-reads.ts';
 import type { OnlinePart } from '../../../databases/online-backup.ts';
+import { markRepository } from '../../../points/repositories.ts';
 import type { CopyContext } from '../../methods/method.ts';
 import type { MoverAccess } from '../access.ts';
 import { cloneName, moverId, moverMarks, moverSelector, uniqueName } from '../marks.ts';
@@ -117,9 +115,7 @@ export function backUp(
     const placement = await placementOf(request, region, onUse, signal);
     if (typeof placement === 'string') return placement;
     const node = isUnpinnedHostPath(volume) ? textAt(placement.scheduling, 'nodeName') : undefined;
-    const marker = `${REPOSITORY_MARKERS}${repository}`;
-    if ((await emptyIfOversized(recently(mover.store, 'marker').get(marker, signal))) === undefined)
-      await mover.store.put(marker, new Uint8Array(), signal);
+    await markRepository(mover.store, repository, signal);
     const plan = request.isBlockCopy ? await planBlocks(request, access, signal) : undefined;
     const [startedAt, since] = [mover.clock.now(), mover.clock.tick()];
     const waiting = readerFor(request, { ...access, creator: context.creator });

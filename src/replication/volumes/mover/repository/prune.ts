@@ -13,7 +13,7 @@ import { MOVER_NAMESPACE } from '../../../../domain/objects/own-names.ts';
 import { getOne } from '../../../../system/kube/requests.ts';
 import { PODS } from '../../../../system/kube/resource-types.ts';
 import type { Store } from '../../../../system/store/store.ts';
-import { knownVersions, readHealth, snapshotsIn } from '../../../points/repositories.ts';
+import { knownVersions, readHealth, repositoriesIn, snapshotsIn } from '../../../points/repositories.ts';
 import { type MaintainContext, orRefusal } from '../../methods/method.ts';
 import type { MoverAccess } from '../access.ts';
 import { moverId, moverMarks, moverSelector, uniqueName } from '../marks.ts';
@@ -21,7 +21,7 @@ import { admitted, backgroundLimits, runPod } from '../pods.ts';
 import { withCleanup } from '../remove.ts';
 import { diagnose, updateHealth } from './health.ts';
 import { giveUpRemoved } from './removed-snapshots.ts';
-import { exclusively, isLockAwaited, mayHoldLock, pruneHost } from './repository-lock.ts';
+import { exclusively, lockKey, mayHoldLock, pruneHost } from './repository-lock.ts';
 
 /** The task must fit into a Secret. A later run gets the rest. */
 const MAX_SNAPSHOTS = 10_000;
@@ -37,12 +37,8 @@ export async function pruneRepositories(
   signal: AbortSignal,
 ): Promise<readonly string[]> {
   const { mover } = access;
-  const markers = await mover.store.list(
-    REPOSITORY_MARKERS + repositoryPrefix(context.creator.owner),
-    signal,
-  );
   const problems: string[] = [];
-  for (const repository of markers.map((key) => key.slice(REPOSITORY_MARKERS.length))) {
+  for (const repository of await repositoriesIn(mover.store, repositoryPrefix(context.creator.owner), signal)) {
     const problem = await admitted(access, { kind: 'Upkeep' }, signal, () =>
       exclusively(mover, repository, signal, () =>
         orRefusal(() => pruneOne(repository, access, context, signal)),
@@ -94,7 +90,7 @@ async function pruneOne(
   const selector = moverSelector(creator, 'prune', repository);
   const since = mover.clock.tick();
   const guard = async (guarding: AbortSignal): Promise<string | undefined> => {
-    if (between(since, mover.clock.tick()) < START_GRACE || !isLockAwaited(mover, repository))
+    if (between(since, mover.clock.tick()) < START_GRACE || !mover.slots.isAwaited(lockKey(mover, repository)))
       return undefined;
     const pod = await getOne(region, PODS, { namespace: MOVER_NAMESPACE, name: job.pod.name }, guarding);
     return pod !== undefined && podState(pod).kind === 'starting'

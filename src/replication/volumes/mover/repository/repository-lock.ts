@@ -12,11 +12,8 @@ import type { PointOwner, Purpose } from '../../kinds.ts';
 import type { MoverDeps } from '../access.ts';
 import { moverSelector, uniqueName } from '../marks.ts';
 
-const lockKey = ({ store }: MoverDeps, repository: string): string =>
+export const lockKey = ({ store }: MoverDeps, repository: string): string =>
   `repository ${store.location} ${repository}`;
-
-export const isLockAwaited = (mover: MoverDeps, repository: string): boolean =>
-  mover.slots.isAwaited(lockKey(mover, repository));
 
 export const exclusively = <T>(
   mover: MoverDeps,
