@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
@@ -26,7 +26,7 @@ async function putBackLedger(answer: (...command: Parameters<Restic>) => ResticR
     return DONE;
   };
   const operation = { id: 'restore1', path: '/ledger', source: { snapshot: 'a' } } as PutBackOperation;
-  const result = await putBack(operation, { volume, restic, keeper: restic });
+  const result = await putBack(operation, { volume, restic, keeper: restic, earlier: [] });
   return { result, hasLedger: existsSync(join(volume, 'ledger')) };
 }
 
@@ -70,4 +70,48 @@ test('the upload of a volume that was set aside stands in for the lost snapshot'
   });
 
   expect(outcome).toEqual({ result: CHANGED, hasLedger: true });
+});
+
+/** Undoes a restore. Each repository lists its snapshots, in which `/ledger` has the snapshot's ID, or is an exit code. */
+async function undoFrom(...repositories: readonly (readonly object[] | number)[]) {
+  const volume = realpathSync(mkdtempSync(join(tmpdir(), 'antipode-put-back-')));
+  onTestFinished(() => rmSync(volume, { recursive: true }));
+  writeFileSync(join(volume, 'ledger'), 'restored');
+  const [keeper = async () => FAILED, ...earlier] = repositories.map(
+    (snapshots): Restic =>
+      async ([command, id = '', target = ''], options) => {
+        if (typeof snapshots === 'number') return { ...DONE, code: snapshots };
+        if (command === 'snapshots') options?.onLine?.(JSON.stringify(snapshots));
+        if (command !== 'restore') return DONE;
+        if (!snapshots.some((one) => 'id' in one && one.id === id)) return FAILED;
+        const files = join(target.slice('--target='.length), 'files');
+        mkdirSync(files, { recursive: true });
+        writeFileSync(join(files, 'ledger'), id);
+        return DONE;
+      },
+  );
+  const operation = { id: 'restore2', path: '/ledger', source: { undo: 'restore1' } } as PutBackOperation;
+  const result = await putBack(operation, { volume, restic: keeper, keeper, earlier });
+  return { result, ledger: readFileSync(join(volume, 'ledger'), 'utf8') };
+}
+
+const FIRST = { id: 'first', time: '2027-01-01T10:00:00Z' };
+const SECOND = { id: 'second', time: '2027-01-01T10:01:00Z' };
+const REMNANT = { ...FIRST, id: 'remnant', original: 'first' };
+
+test.for([
+  ['an earlier repository', [[], [FIRST]]],
+  ['two repositories', [[SECOND], [FIRST]]],
+  ['two earlier repositories', [[], [FIRST], [SECOND]]],
+  ['a repository beside unusable ones', [[FIRST], EXIT.noRepository, EXIT.wrongPassword]],
+  ['a snapshot that a later repair has healed', [[REMNANT, FIRST]]],
+] as const)('an undo returns the file that was replaced first, from %s', async ([, repositories]) => {
+  expect(await undoFrom(...repositories)).toEqual({ result: CHANGED, ledger: 'first' });
+});
+
+test.for([
+  ['a repository cannot be read', [[SECOND], EXIT.failed], 'ResticFailed'],
+  ['a repair has cut its files short', [[REMNANT]], 'PathUnusable'],
+] as const)('an undo changes nothing if %s', async ([, repositories, reason]) => {
+  expect(await undoFrom(...repositories)).toMatchObject({ result: { reason }, ledger: 'restored' });
 });

@@ -37,11 +37,13 @@ interface Place {
   readonly restic: Restic;
   /** For the repository that gets the replaced files. */
   readonly keeper: Restic;
+  readonly earlier: readonly Restic[];
 }
 
 interface Download {
+  readonly restic: Restic;
   readonly snapshot: string;
-  readonly bytes: number;
+  bytes: number;
   /** Absent for the replaced files of an earlier restore, which are all needed. */
   readonly paths?: readonly string[];
 }
@@ -91,20 +93,29 @@ function check(run: ResticRun): void {
   if (run.code !== EXIT.ok && !lacksOnlyOwners(run)) throw new MoverError(failureOf(run));
 }
 
-async function replacedBy(id: string, { restic }: Place): Promise<readonly Download[]> {
-  const { run, value } = await query(restic, ['snapshots', `--tag=${REPLACED_TAG}${id}`]);
-  check(run);
-  const downloads = arrayAt(value).map((one) => ({
-    snapshot: textAt(one, 'id') ?? '',
-    bytes: numberAt(one, 'summary', 'total_bytes_processed') ?? 0,
-  }));
+/** The attempts of one restore may have used different repositories. */
+async function replacedBy(id: string, { keeper, earlier }: Place): Promise<readonly Download[]> {
+  const downloads: (Download & { readonly time: number })[] = [];
+  for (const restic of [keeper, ...earlier]) {
+    const { run, value } = await query(restic, ['snapshots', `--tag=${REPLACED_TAG}${id}`]);
+    // It was never created, or its key has been retired.
+    if (run.code !== EXIT.noRepository && run.code !== EXIT.wrongPassword) check(run);
+    for (const one of arrayAt(value)) {
+      const [snapshot = '', original] = [textAt(one, 'id'), textAt(one, 'original')];
+      const bytes = numberAt(one, 'summary', 'total_bytes_processed') ?? 0;
+      if (original === undefined) downloads.push({ restic, snapshot, bytes, time: timeOf(one, 'time') });
+      // A repair has left this remnant, whose files are cut short. A later one may have healed the original.
+      else if (!arrayAt(value).some((other) => textAt(other, 'id') === original))
+        throw refusal('some of the files that it replaced were lost when their repository was damaged');
+    }
+  }
   if (downloads.length === 0) throw refusal('that restore changed no file, or is more than 30 days old');
-  return downloads.toReversed();
+  return downloads.toSorted((a, b) => b.time - a.time);
 }
 
 /** Selects what the volume lacks, so that a few files of a large folder need little room. */
 async function differences(snapshots: readonly string[], path: string, place: Place): Promise<Download[]> {
-  const downloads: { snapshot: string; paths: string[]; bytes: number }[] = [];
+  const downloads: (Download & { paths: string[] })[] = [];
   const isOfDatabase = databaseFilesOf(place.volume);
   let count = 0;
   let ofDatabase: string | undefined;
@@ -120,7 +131,7 @@ async function differences(snapshots: readonly string[], path: string, place: Pl
     if (last?.snapshot !== snapshot || !isWithin(name, last.paths.slice(-1))) {
       if (isUnchanged(node, stats)) return;
       if (last?.snapshot !== snapshot || last.paths.length === MAX_PATTERNS) {
-        last = { snapshot, paths: [], bytes: 0 };
+        last = { restic: place.restic, snapshot, paths: [], bytes: 0 };
         downloads.push(last);
       }
       last.paths.push(name);
@@ -161,9 +172,9 @@ function isUnchanged(node: unknown, stats: Stats | undefined): boolean {
 const patternOf = (path: string): string => literalPattern(path).replaceAll('\uFFFD', '[\uFFFD]');
 
 async function apply(
-  { snapshot, paths, bytes }: Download,
+  { restic, snapshot, paths, bytes }: Download,
   { id, path }: PutBackOperation,
-  { volume, restic }: Place,
+  { volume }: Place,
 ): Promise<void> {
   const { bavail, bsize } = statfsSync(volume);
   if (bytes > bavail * bsize * USABLE_SPACE) {

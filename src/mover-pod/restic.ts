@@ -76,7 +76,7 @@ export const isVanished = (error: string): boolean => error.includes('no such fi
 /** A copy accepts files that were deleted meanwhile, so their errors must leave room for the others. */
 const limitFor = (error: string): number => (isVanished(error) ? FILE_ERROR_LIMIT / 2 : FILE_ERROR_LIMIT);
 
-export function createRestic(task: MoverTask, scratch: string, context: MoverContext, id?: 'keeper'): Restic {
+export function createRestic(task: MoverTask, scratch: string, context: MoverContext, id?: string): Restic {
   const env = environmentOf(task, scratch, context.environment);
   // Without a key in its environment, restic reads both files for each request, and the renewed session wins.
   if (task.connection.credentials?.sessionToken !== undefined) {

@@ -6,6 +6,7 @@ import { parseJson } from '../api/fields.ts';
 import {
   type BackupOperation,
   bucketTask,
+  type Connection,
   failure,
   type MoverResult,
   moverTask,
@@ -60,8 +61,10 @@ export async function runTask(
   const place = { ...context, restic, volume, scratch, scratchBytes, memoryBytes, copies: new Map() };
   if (operation.kind === 'CheckSqlite') return checkSqlite(operation.paths, place);
   if (operation.kind === 'PutBack') {
-    const keeper = createRestic({ ...parsed.data, connection: operation.keeper }, scratch, context, 'keeper');
-    return putBack(operation, { ...place, keeper });
+    const open = ([id, connection]: [string, Connection]) =>
+      createRestic({ ...parsed.data, connection }, scratch, context, id);
+    const earlier = Object.entries(operation.earlier ?? {}).map(open);
+    return putBack(operation, { ...place, keeper: open(['keeper', operation.keeper]), earlier });
   }
   if (operation.kind === 'BackupOverlay') return saveOverlay(operation, place);
   if (operation.kind === 'Backup') {

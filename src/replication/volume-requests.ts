@@ -94,8 +94,6 @@ export interface PutBackRequest extends Pick<SqliteCheck, 'region' | 'point' | '
   readonly users: readonly KubeObject[];
   readonly restic: ResticCopy;
   readonly operation: Pick<PutBackOperation, 'id' | 'path' | 'source'>;
-  /** For an undo: the repository that has the replaced files, if that is known. */
-  readonly keptIn?: string | undefined;
 }
 
 export interface MoveStart {

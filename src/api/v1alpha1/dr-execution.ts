@@ -278,7 +278,7 @@ const step = z.object({
   token: messageText
     .optional()
     .describe(
-      "Internal: for a replicator's steps: the proof of the demotion, which the promotion needs. For a Fill step: its volume. For a PutBack step: the repository with the replaced files. For a Scenario step: its DRExecution. For a Capture, Verify or Withdraw step: its evidence.",
+      "Internal: for a replicator's steps: the proof of the demotion, which the promotion needs. For a Fill step: its volume. For a Scenario step: its DRExecution. For a Capture, Verify or Withdraw step: its evidence.",
     ),
   waived: messageText
     .optional()

@@ -171,8 +171,10 @@ function* stagesOf(
       const seed = operation.hasSeed ? mounted(PATHS.seed) : undefined;
       return yield* restore(operation, mounted(volumeMountOf(volumeIndex)), seed, restic);
     }
-    case 'PutBack':
-      return yield* putBack(operation, mounted(PATHS.volume), restic, connect(operation.keeper));
+    case 'PutBack': {
+      const sources = [restic, ...Object.values(operation.earlier ?? {}).map(connect)];
+      return yield* putBack(operation, mounted(PATHS.volume), sources, connect(operation.keeper));
+    }
     case 'Check':
       return yield* checkSlice(operation.slice, restic);
     case 'Forget':

@@ -16,7 +16,7 @@ export const filesAt = (path: string, files: Files): Files =>
 export function* putBack(
   { id, path, source }: PutBackOperation,
   disk: Disk,
-  restic: Restic,
+  sources: readonly Restic[],
   keeper: Restic,
 ): Stages {
   yield 'write';
@@ -24,9 +24,9 @@ export function* putBack(
   yield* uploadReplaced(disk, keeper);
 
   yield 'read';
-  restic.open();
-  const snapshots = restic.repository
-    .all('snapshots')
+  for (const restic of sources) restic.open();
+  const snapshots = sources
+    .flatMap(({ repository }) => repository.all('snapshots').map((one) => ({ ...one, repository })))
     .filter((one) =>
       'undo' in source ? one.replacedBy === source.undo : snapshotsOf(source).includes(one.id),
     )
@@ -34,9 +34,9 @@ export function* putBack(
   if (snapshots.every(({ files }) => filesAt(path, files).size === 0))
     return failure('PathUnusable', `${path} is not stored`);
   let hasChanged = false;
-  for (const { files, packs } of snapshots) {
+  for (const { files, packs, repository } of snapshots) {
     yield 'read';
-    const readable = restic.repository.readablePacks();
+    const readable = repository.readablePacks();
     if (!packs.every((pack) => readable.has(pack))) throw damage('a pack cannot be read');
     const next = new Map(disk.files);
     for (const [name, file] of filesAt(path, files)) {

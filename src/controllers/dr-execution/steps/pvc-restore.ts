@@ -295,8 +295,7 @@ async function putBackRequest(
   if (earlier === undefined || !mayUndo(spec, objectKey(claim), earlier))
     return `spec.undo must name a DRExecution of ${spec.scenario} that has put ${path} back into this PVC`;
   const source = { undo: drTestId(object?.metadata.uid ?? '') };
-  const keptIn = earlier.status.steps?.find(({ kind }) => kind === 'PutBack')?.token;
-  return { ...request, keptIn, operation: { ...operation, source } };
+  return { ...request, operation: { ...operation, source } };
 }
 
 export const stop = recordedStep(async (place, record, context, signal) => {

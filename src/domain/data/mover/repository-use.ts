@@ -37,8 +37,8 @@ export function accessOf(repository: string, use: Exclude<RepositoryUse, 'None'>
   return { scope: { read, write: read, remove }, life: minutes(12 * 60) };
 }
 
-/** A session as an AWS credentials file in a Pod's Secret. @param id the `taskId`, or the second connection of a `PutBack` */
-export function sessionFile(session: NonNullable<Connection['credentials']>, id: number | 'keeper' = 0) {
+/** A session as an AWS credentials file in a Pod's Secret. @param id the `taskId`, or a further connection of a `PutBack` */
+export function sessionFile(session: NonNullable<Connection['credentials']>, id: number | string = 0) {
   const text = `[default]\naws_access_key_id=${session.accessKeyId}\naws_secret_access_key=${session.secretAccessKey}\naws_session_token=${session.sessionToken}\n`;
   return { name: `session-${id}`, mountedAt: `${PATHS.task}/session-${id}`, text };
 }

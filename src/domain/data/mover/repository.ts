@@ -66,6 +66,12 @@ export const replacementOf = (repository: string): string =>
 export const isSameLine = (a: string, b: string): boolean =>
   a.replace(GENERATION, '/') === b.replace(GENERATION, '/');
 
+/** Those of `all` that the same PVC has used under one of these keys. */
+export function otherRepositories(repository: string, all: readonly string[], keys: Keyring['keys']) {
+  const names = [repository, ...earlierRepositories(repository, keys)];
+  return all.filter((one) => one !== repository && names.some((name) => isSameLine(name, one)));
+}
+
 export const POINT_TAG = 'point=';
 /** On the files that a restore has replaced, with its ID. */
 export const REPLACED_TAG = 'replaced-by=';

@@ -264,6 +264,8 @@ const putBack = z.object({
   source: z.union([restore.pick({ snapshot: true, overlay: true }), z.object({ undo: z.string() })]),
   /** The repository that gets the replaced files. */
   keeper: connection,
+  /** For an undo: the repositories that got them before a key rotation, by the ID of their session. */
+  earlier: z.record(z.string(), connection).optional(),
 });
 export type PutBackOperation = z.infer<typeof putBack>;
 

@@ -45,7 +45,7 @@ const RENEWAL_INTERVAL = minutes(5);
 
 type Holder = Pick<MoverAccess, 'mover' | 'region' | 'secondKey'>;
 type Work = (signal: AbortSignal) => Promise<unknown>;
-type Session = readonly [repository: string, use: RepositoryUse, id?: number | 'keeper' | undefined];
+type Session = readonly [repository: string, use: RepositoryUse, id?: number | string | undefined];
 
 interface Task extends Pick<Following, 'startTimeout' | 'hasTask'> {
   readonly sessions: readonly Session[];

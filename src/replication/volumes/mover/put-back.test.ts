@@ -7,15 +7,17 @@ import { anObject } from '../../../../test/support/objects.ts';
 import { silent } from '../../../../test/support/silent-log.ts';
 import { directoryStore } from '../../../../test/support/store/directory-store.ts';
 import { aKey, keyringOf } from '../../../../test/support/store/keyring.ts';
-import { at, parseJson, textAt } from '../../../api/fields.ts';
+import { at, fieldsAt, parseJson, textAt } from '../../../api/fields.ts';
 import { millis } from '../../../domain/base/time.ts';
 import { REPOSITORIES, rotatedRepository, snapshotKey } from '../../../domain/data/mover/repository.ts';
-import { failure, type MoverResult, TASK_FILE } from '../../../domain/data/mover/task.ts';
+import { failure, type MoverResult, type PutBackOperation, TASK_FILE } from '../../../domain/data/mover/task.ts';
 import { keySecretData } from '../../../domain/objects/point-format/recovery-key.ts';
 import { systemClock } from '../../../system/clock.ts';
 import { createSlots } from '../../../system/runtime/slots.ts';
 import { sha256 } from '../../objects/digest.ts';
-import { readHealth, repositoriesIn } from '../../points/repositories.ts';
+import { writeRecord } from '../../points/record-file.ts';
+import { RECORDS } from '../../points/records.ts';
+import { healthKey, markRepository, readHealth, repositoriesIn } from '../../points/repositories.ts';
 import { REPOSITORY_ANNOTATION } from '../kinds.ts';
 import type { MoverDeps } from './access.ts';
 import { putBack } from './put-back.ts';
@@ -30,7 +32,7 @@ const [repository, snapshot] = ['dr.shop/shop.data', 'a'.repeat(64)];
 const DAMAGED = failure('RepositoryDamaged', 'ciphertext verification failed');
 
 /** A restore of a file from `repository`. */
-async function aRestore() {
+async function aRestore(source: PutBackOperation['source'] = { snapshot }) {
   const kinds = { '': ['Pod', 'Secret', 'ConfigMap', 'PersistentVolume', 'PersistentVolumeClaim'] };
   const tasks: unknown[] = [];
   const memory = memoryCluster('eu-west', kinds, (key, { objects }) => {
@@ -75,7 +77,7 @@ async function aRestore() {
     bucket: { s3: { bucket: 'points', region: 'eu', endpoint: 'https://store.invalid' } },
   };
   const creator = { owner: { namespace: 'dr', name: 'shop', uid: 'u' }, store: 'points' };
-  const operation = { id: 'restore1', path: '/ledger', source: { snapshot } };
+  const operation = { id: 'restore1', path: '/ledger', source };
   const request = { mover, creator, copier: creator, region, claim, users: [], point: 'p', volumes: {}, operation };
   const step = () =>
     putBack(
@@ -106,22 +108,38 @@ async function aRestore() {
   };
 }
 
-test('the undo looks where the Pod has kept the replaced files, although the key was rotated since', async () => {
-  const { start, rotateKey, end } = await aRestore();
+test('an undo searches the repositories of its PVC under every key, because its restore may have no result', async () => {
+  const { store, tasks, create, start, rotateKey } = await aRestore({ undo: 'restore0' });
+  const [rotated, replaced, lost] = [rotateKey(), 'dr.shop/r3-.shop.data', 'dr.shop/r2-.shop.data'];
+  await create(rotated);
+  for (const name of [repository, replaced, lost, rotated, 'dr.shop/shop.other'])
+    await markRepository(store, name, signal);
+  await writeRecord(store, RECORDS.repositoryHealth, healthKey(lost), { isLost: true }, signal);
+
+  await start();
+
+  const urls = Object.values(fieldsAt(tasks[0], 'earlier') ?? {}).map((one) => textAt(one, 'url'));
+  expect(urls.map((url) => url?.split(REPOSITORIES)[1] ?? '').toSorted()).toEqual([replaced, repository]);
+});
+
+test('damage is recorded for the repository that the Pod has used, although the key was rotated since', async () => {
+  const { store, start, rotateKey, end } = await aRestore();
   await start();
 
   rotateKey();
+  await end(DAMAGED);
 
-  expect(await end({ kind: 'PutBack', hasChanged: true })).toMatchObject({ kind: 'done', token: repository });
+  expect(await readHealth(store, repository, signal)).toEqual({ damage: DAMAGED.detail });
 });
 
 test("a Pod that names another PVC's repository is not believed", async () => {
-  const { start, annotate, end } = await aRestore();
+  const { store, start, annotate, end } = await aRestore();
   await start();
 
   annotate('dr.blog/blog.data');
+  await end(DAMAGED);
 
-  expect(await end({ kind: 'PutBack', hasChanged: true })).toMatchObject({ kind: 'done', token: repository });
+  expect(await readHealth(store, repository, signal)).toEqual({ damage: DAMAGED.detail });
 });
 
 test('damage is recorded, so that the next capture repairs it', async () => {

@@ -3,16 +3,16 @@
 import { textAt } from '../../../api/fields.ts';
 import { objectKey } from '../../../api/object.ts';
 import { explainFailure, startOfTask } from '../../../domain/data/mover/pod.ts';
-import { earlierRepositories, REPOSITORIES } from '../../../domain/data/mover/repository.ts';
+import { earlierRepositories, otherRepositories, REPOSITORIES } from '../../../domain/data/mover/repository.ts';
 import { isReadWriteMany } from '../../../domain/data/mover/source-node.ts';
-import type { FailureReason } from '../../../domain/data/mover/task.ts';
+import type { Connection, FailureReason } from '../../../domain/data/mover/task.ts';
 import { snapshotTimeoutOf } from '../../../domain/data/volumes/snapshots.ts';
 import { MOVER_NAMESPACE } from '../../../domain/objects/own-names.ts';
 import type { Observation } from '../../../domain/records/journal/reducer.ts';
 import { listOf } from '../../../system/kube/requests.ts';
 import { PODS } from '../../../system/kube/resource-types.ts';
 import { emptyIfOversized } from '../../../system/store/limits.ts';
-import { markRepository } from '../../points/repositories.ts';
+import { markRepository, readHealth, repositoriesIn } from '../../points/repositories.ts';
 import type { PutBackRequest } from '../../volume-requests.ts';
 import { LIVE_LABEL, MOVER_LABEL, type PointOwner, REPOSITORY_ANNOTATION } from '../kinds.ts';
 import { volumeOfClaim } from '../persistent-volumes.ts';
@@ -37,8 +37,17 @@ const RETRIED: readonly FailureReason[] = ['Interrupted', 'Locked', 'Stalled', '
 const runKey = ({ claim: { metadata } }: Request): string =>
   `put-back/${metadata.namespace}.${metadata.name}`;
 
-const sourceOf = ({ operation, keptIn, restic }: Request, keeper: string): string =>
-  'undo' in operation.source ? (keptIn ?? keeper) : restic.repository;
+/** The repositories that the task reads. An undo cannot know which ones the attempts of its restore have used. */
+async function sourcesOf(request: Request, keeper: string, { keyring }: MoverAccess, signal: AbortSignal) {
+  const { mover, creator, operation, restic } = request;
+  if (!('undo' in operation.source)) return { source: restic.repository, earlier: [] };
+  const all = await repositoriesIn(mover.store, keeper.slice(0, keeper.indexOf('/') + 1), signal);
+  const earlier: (readonly [repository: string, use: 'Read', session: string])[] = [];
+  for (const one of otherRepositories(keeper, all, keyring.keys))
+    if ((await readHealth(mover.store, one, signal, 'step')).isLost !== true)
+      earlier.push([one, 'Read', moverId(creator, one)]);
+  return { source: keeper, earlier };
+}
 
 /** Does the next step. @throws KubeError, StoreError */
 export async function putBack(request: Request, signal: AbortSignal): Promise<Observation> {
@@ -52,7 +61,8 @@ export async function putBack(request: Request, signal: AbortSignal): Promise<Ob
   // The key may have been rotated since the Pod got its task. The region must not choose any other repository.
   const noted = pod?.metadata.annotations?.[REPOSITORY_ANNOTATION];
   const keeper = earlierRepositories(current, access.keyring.keys).find((one) => one === noted) ?? current;
-  const sessions = [[sourceOf(request, keeper), 'Read'] as const, [keeper, 'Add', 'keeper'] as const];
+  const { source, earlier } = await sourcesOf(request, keeper, access, signal);
+  const sessions = [[source, 'Read'] as const, [keeper, 'Add', 'keeper'] as const, ...earlier];
   const task = { startTimeout: snapshotTimeoutOf(volumes), sessions };
   const run = pod && (await followMover(pod, access, task, signal));
   const nodes = users.map((user) => textAt(user, 'spec', 'nodeName'));
@@ -70,14 +80,14 @@ export async function putBack(request: Request, signal: AbortSignal): Promise<Ob
   if (result.kind === 'Failed') {
     const copy = 'undo' in operation.source ? {} : { copy: operation.source };
     const work = { ...copy, repository: keeper, startedAt: startOfTask(run.pod) ?? mover.clock.now() };
-    // The result does not name the damaged one of two repositories.
-    const cause = sourceOf(request, keeper) === keeper ? await diagnose(result, work, mover, signal) : result;
+    // The result does not name the damaged one of several repositories.
+    const cause = sessions.every(([one]) => one === keeper) ? await diagnose(result, work, mover, signal) : result;
     const message = explainFailure(cause, region.name);
     return { kind: RETRIED.includes(cause.reason) ? 'blocked' : 'failed', message };
   }
   const hasChanged = result.kind === 'PutBack' && result.hasChanged;
   const message = hasChanged ? 'the replaced files are kept for 30 days' : 'no file differed';
-  return { kind: 'done', message, token: keeper };
+  return { kind: 'done', message };
 }
 
 async function start(
@@ -109,10 +119,13 @@ async function start(
   await createAlias(volume, { region, name, marks }, mover.clock, signal);
   // SELinux nodes relabel a writable volume, and a container with a random level can only use files without categories.
   const seLinuxLevel = placement.seLinuxLevel ?? 's0';
+  const { source, earlier: sessions } = await sourcesOf(request, keeper, access, signal);
+  const earlier: Record<string, Connection> = {};
+  for (const [one, use, session] of sessions) earlier[session] = await connectionFor(access, one, use, signal);
   const job = {
     pod: { ...placement, name, marks, seLinuxLevel, volume: { claim: name, readOnly: false } },
-    repository: sourceOf(request, keeper),
-    operation: { ...operation, kind: 'PutBack' as const, keeper: toKeeper },
+    repository: source,
+    operation: { ...operation, kind: 'PutBack' as const, keeper: toKeeper, earlier },
     timeout: snapshotTimeoutOf(request.volumes),
     bytesPerSecond: undefined,
   };
