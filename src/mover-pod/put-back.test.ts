@@ -1,6 +1,6 @@
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, matchesGlob } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { failure, type PutBackOperation } from '../domain/data/mover/task.ts';
 import { putBack } from './put-back.ts';
@@ -114,4 +114,33 @@ test.for([
   ['a repair has cut its files short', [[REMNANT]], 'PathUnusable'],
 ] as const)('an undo changes nothing if %s', async ([, repositories, reason]) => {
   expect(await undoFrom(...repositories)).toMatchObject({ result: { reason }, ledger: 'restored' });
+});
+
+test('a folder with more files than restic has memory for is downloaded in batches', async () => {
+  const volume = realpathSync(mkdtempSync(join(tmpdir(), 'antipode-put-back-')));
+  onTestFinished(() => rmSync(volume, { recursive: true }));
+  const names = Array.from('abcdefghij');
+  const paths = names.map((name) => `/mail/${name}`);
+  const matches = (path: string, pattern: string): boolean =>
+    path.startsWith(`${pattern}/`) || matchesGlob(path, pattern.replace('\\', '').replace('\u{10FFFF}', '~'));
+  const restic: Restic = async (args, options) => {
+    for (const path of args[0] === 'ls' ? ['/mail', ...paths] : [])
+      options?.onLine?.(args.includes('--json') ? JSON.stringify({ path }) : path);
+    if (args[0] !== 'restore') return DONE;
+    const values = (flag: string) => args.flatMap((arg) => (arg.startsWith(flag) ? arg.slice(flag.length) : []));
+    const [target = ''] = values('--target=');
+    const written = paths
+      .filter((path) => values('--include=').findLast((one) => matches(path, one.replace('!', '')))?.[0] === '/')
+      .filter((path) => !existsSync(target + path));
+    if (written.length > 4) return { ...DONE, code: null };
+    mkdirSync(join(target, 'mail'), { recursive: true });
+    for (const path of written) writeFileSync(target + path, '');
+    return DONE;
+  };
+  const operation = { id: 'restore1', path: '/mail', source: { snapshot: 'a' } } as PutBackOperation;
+
+  const result = await putBack(operation, { volume, restic, keeper: restic, earlier: [], memoryBytes: 20_000 });
+
+  expect(result).toEqual(CHANGED);
+  expect(readdirSync(join(volume, 'mail'))).toEqual(names);
 });

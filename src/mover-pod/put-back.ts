@@ -30,7 +30,7 @@ import { withUnlock } from './locks.ts';
 import { unlessStaleIndex } from './prune.ts';
 import { intactReplacement, REPLACES_TAG } from './replacement.ts';
 import { EXIT, failureOf, query, type Restic, type ResticRun } from './restic.ts';
-import { isDiskFull, lacksOnlyOwners, RESTORE_FLAGS } from './restore.ts';
+import { boundariesOf, isDiskFull, lacksOnlyOwners, RESTORE_FLAGS } from './restore.ts';
 
 interface Place {
   readonly volume: string;
@@ -38,12 +38,14 @@ interface Place {
   /** For the repository that gets the replaced files. */
   readonly keeper: Restic;
   readonly earlier: readonly Restic[];
+  readonly memoryBytes?: number | undefined;
 }
 
 interface Download {
   readonly restic: Restic;
   readonly snapshot: string;
   bytes: number;
+  files: number;
   /** Absent for the replaced files of an earlier restore, which are all needed. */
   readonly paths?: readonly string[];
 }
@@ -102,8 +104,9 @@ async function replacedBy(id: string, { keeper, earlier }: Place): Promise<reado
     if (run.code !== EXIT.noRepository && run.code !== EXIT.wrongPassword) check(run);
     for (const one of arrayAt(value)) {
       const [snapshot = '', original] = [textAt(one, 'id'), textAt(one, 'original')];
-      const bytes = numberAt(one, 'summary', 'total_bytes_processed') ?? 0;
-      if (original === undefined) downloads.push({ restic, snapshot, bytes, time: timeOf(one, 'time') });
+      const total = (of: string): number => numberAt(one, 'summary', `total_${of}_processed`) ?? 0;
+      const size = { bytes: total('bytes'), files: total('files') };
+      if (original === undefined) downloads.push({ restic, snapshot, ...size, time: timeOf(one, 'time') });
       // A repair has left this remnant, whose files are cut short. A later one may have healed the original.
       else if (!arrayAt(value).some((other) => textAt(other, 'id') === original))
         throw refusal('some of the files that it replaced were lost when their repository was damaged');
@@ -131,11 +134,12 @@ async function differences(snapshots: readonly string[], path: string, place: Pl
     if (last?.snapshot !== snapshot || !isWithin(name, last.paths.slice(-1))) {
       if (isUnchanged(node, stats)) return;
       if (last?.snapshot !== snapshot || last.paths.length === MAX_PATTERNS) {
-        last = { restic: place.restic, snapshot, paths: [], bytes: 0 };
+        last = { restic: place.restic, snapshot, paths: [], bytes: 0, files: 0 };
         downloads.push(last);
       }
       last.paths.push(name);
     }
+    last.files += 1;
     last.bytes += numberAt(node, 'size') ?? 0;
   };
   for (const snapshot of snapshots) {
@@ -172,9 +176,9 @@ function isUnchanged(node: unknown, stats: Stats | undefined): boolean {
 const patternOf = (path: string): string => literalPattern(path).replaceAll('\uFFFD', '[\uFFFD]');
 
 async function apply(
-  { restic, snapshot, paths, bytes }: Download,
+  { restic, snapshot, paths, bytes, files }: Download,
   { id, path }: PutBackOperation,
-  { volume }: Place,
+  { volume, memoryBytes }: Place,
 ): Promise<void> {
   const { bavail, bsize } = statfsSync(volume);
   if (bytes > bavail * bsize * USABLE_SPACE) {
@@ -184,11 +188,13 @@ async function apply(
   mkdirSync(join(volume, WORK_FOLDER), { mode: 0o700 });
   using work = pin(volume, `/${WORK_FOLDER}`);
   const folders = { volume, downloaded: join(work.path, DOWNLOADED), replaced: join(work.path, id) };
-  const flags = [
-    `--target=${join(folders.downloaded, paths === undefined ? '' : FILES)}`,
-    ...(paths ?? []).map((one) => `--include=${patternOf(one)}`),
-  ];
-  check(await restic(['restore', snapshot, ...flags, ...RESTORE_FLAGS], { progress: {} }));
+  const target = join(folders.downloaded, paths === undefined ? '' : FILES);
+  const args = ['restore', snapshot, `--target=${target}`, '--overwrite=if-changed', ...RESTORE_FLAGS];
+  // Each run omits one batch less than the one before it, and skips the files that it finds.
+  for (const omitted of [...(await boundariesOf({ snapshot, files }, restic, memoryBytes)).toReversed(), []]) {
+    const patterns = [...(paths?.map(patternOf) ?? ['/*']), ...omitted.map((one) => `!${one}`)];
+    check(await restic([...args, ...patterns.map((one) => `--include=${one}`)], { progress: {} }));
+  }
   // Otherwise a node crash could leave empty files under the application's names.
   await flush(volume);
   mkdirSync(folders.replaced);

@@ -70,7 +70,7 @@ export async function restore(operation: RestoreOperation, place: RestorePlace):
   const canTrustTimestamps = changes.isComplete && reread?.count !== 1;
   unlinkForRecreation(target, canTrustTimestamps, selection?.entries());
   if (canTrustTimestamps && reread !== undefined) markSlice(target, reread);
-  const batches = canTrustTimestamps ? [] : await batchesOf(operation, restic, place.memoryBytes);
+  const batches = canTrustTimestamps ? [] : batchesAt(await boundariesOf(operation, restic, place.memoryBytes));
   const overwrite = canTrustTimestamps || batches.length > 0 ? 'if-changed' : 'always';
   let run = await download(operation, { overwrite, batches, patterns: selection?.patterns }, target, restic);
   // Damage is confirmed by comparing content, because restic also sets the times of files that it failed to write.
@@ -252,12 +252,10 @@ function before(path: string): readonly string[] {
 }
 
 /**
- * restic needs memory for each file that it writes in one run, so a volume with very many is filled in batches.
- * Each batch omits only what the one before it selects, and the last selects everything. Together they thus cover every
- * file, whatever the boundaries are.
- * @returns the include patterns of each batch, or none if one run is enough
+ * restic needs memory for each file that it writes in one run, so very many are downloaded in batches.
+ * @returns for each boundary, the patterns of the paths before it, or nothing if one run is enough
  */
-async function batchesOf(
+export async function boundariesOf(
   { snapshot, files = 0 }: { readonly snapshot: string; readonly files?: number | undefined },
   restic: Restic,
   memoryBytes = Number.POSITIVE_INFINITY,
@@ -273,8 +271,12 @@ async function batchesOf(
   };
   // If this fails, the last batch is large, and reports the cause.
   await restic(['ls', snapshot, '--no-lock'], { progress: {}, onLine });
-  return [...selected, ['/*']].map((patterns, index) => [
-    ...patterns,
-    ...(selected[index - 1] ?? []).map((pattern) => `!${pattern}`),
-  ]);
+  return selected;
 }
+
+/** Each batch omits only what the one before it selects, and the last selects everything, so they cover every file. */
+const batchesAt = (boundaries: Passes['batches']): Passes['batches'] =>
+  (boundaries.length === 0 ? [] : [...boundaries, ['/*']]).map((patterns, index) => [
+    ...patterns,
+    ...(boundaries[index - 1] ?? []).map((pattern) => `!${pattern}`),
+  ]);
