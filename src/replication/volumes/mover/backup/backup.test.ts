@@ -13,8 +13,11 @@ import type { KubeObject } from '../../../../api/object.ts';
 import { drScenarioSpec } from '../../../../api/v1alpha1/dr-scenario.ts';
 import { instant, minutes } from '../../../../domain/base/time.ts';
 import { parseSettings } from '../../../../domain/data/mover/settings.ts';
+import { failure } from '../../../../domain/data/mover/task.ts';
 import { driverProperties } from '../../../../domain/data/volumes/drivers.ts';
+import type { ResticCopy } from '../../../../domain/objects/point-format/point.ts';
 import { createSlots } from '../../../../system/runtime/slots.ts';
+import { readHealth } from '../../../points/repositories.ts';
 import { createDriverKnowledge } from '../../snapshot/driver-knowledge.ts';
 import type { TakenSnapshot } from '../../snapshot/snapshots.ts';
 import { createTransfers } from '../../transfers.ts';
@@ -39,15 +42,21 @@ const job = anObject('Pod', 'shop/job', {
   spec: { nodeName: 'a', volumes: [{ persistentVolumeClaim: { claimName: 'files' } }] },
 });
 
+function aStore() {
+  const directory = mkdtempSync(join(tmpdir(), 'antipode-backup-'));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  return directoryStore(directory);
+}
+
 /** Copies a PVC that no Pod used when the capture was planned. @param objects those of the region; gets the mover Pod */
 async function copyUnused(
-  { mode = 'ReadWriteMany', hasJob = false, isSourceFenced = false },
+  { mode = 'ReadWriteMany', hasJob = false, isSourceFenced = false, result = BACKED_UP as object, store = aStore() },
   request: Partial<BackupRequest> = {},
   objects: KubeObject[] = [],
 ) {
   const terminated = {
     reason: 'Completed',
-    message: JSON.stringify(BACKED_UP),
+    message: JSON.stringify(result),
   };
   const served = { '': ['Pod', 'Node'], 'storage.k8s.io': ['StorageClass'] };
   const { cluster: region, put } = memoryCluster('eu-west', served, (key, source) => {
@@ -57,8 +66,6 @@ async function copyUnused(
     if (hasJob) source.put(job);
   });
   put(...objects);
-  const directory = mkdtempSync(join(tmpdir(), 'antipode-backup-'));
-  onTestFinished(() => rmSync(directory, { recursive: true }));
   const clock = { ...manualClock(), sleep: () => Promise.resolve() };
   const settings = parseSettings({
     ...anObject('ConfigMap', 'antipode-data/antipode-mover'),
@@ -74,7 +81,7 @@ async function copyUnused(
     transfers: createTransfers(clock, () => undefined),
     renewals: new Map(),
     autoscalingOf: () => undefined,
-    store: directoryStore(directory),
+    store,
     bucket: undefined,
   };
   return backUp(
@@ -105,7 +112,7 @@ async function copyUnused(
       point: 'p',
       spec,
       regions: { source: region, recovery: undefined, isSourceFenced },
-      creator: { owner: { namespace: 'dr', name: 'shop', uid: 'u' }, store: directory },
+      creator: { owner: { namespace: 'dr', name: 'shop', uid: 'u' }, store: store.location },
       timeout: minutes(5),
       clock,
       trials: createDriverKnowledge(clock),
@@ -166,3 +173,13 @@ test.for([
     );
   },
 );
+
+test('damage that only an overlay meets is recorded, and no overlay counts until a copy has repaired it', async () => {
+  const [store, result] = [aStore(), failure('RepositoryDamaged', 'pack 1234 does not exist')];
+  const overlay = { base: BACKED_UP as object as ResticCopy, paths: ['pg_wal'], files: {} };
+
+  await copyUnused({ store, result }, { overlay });
+
+  expect(await readHealth(store, 'dr.shop/shop.files', signal)).toEqual({ damage: result.detail });
+  expect(await copyUnused({ store }, { overlay })).toContain(result.detail);
+});

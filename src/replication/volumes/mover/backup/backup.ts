@@ -135,8 +135,7 @@ export function backUp(
         withCleanup(access, selector, signal, () => run(attempt, signal))
       );
     };
-    // The first part of an online backup has just checked the repository.
-    const result = await (overlay === undefined ? withHealing(mover, repository, signal, copy) : copy());
+    const result = await withHealing(mover, repository, signal, copy, overlay === undefined);
     const isKept = typeof result === 'object' && result.kind === 'BackedUp' && result.snapshot === kept;
     if (isKept) await retagged?.save();
     if (typeof result === 'string') return result;

@@ -83,6 +83,7 @@ export async function giveUpRemoved(
  * Makes a copy repair its repository if that is damaged, and keeps a copy that may lack data out of a recovery point.
  * Call it with the repository's lock.
  * @param copy runs the Pod, or returns why it cannot
+ * @param canRepair false for an overlay, which reads only a part of the volume
  * @throws StoreError, and what `copy` throws
  */
 export async function withHealing(
@@ -90,10 +91,11 @@ export async function withHealing(
   repository: string,
   signal: AbortSignal,
   copy: (integrity: BackupOperation['integrity']) => Promise<MoverResult | string>,
+  canRepair = true,
 ): Promise<MoverResult | string> {
   const { store, clock, log } = mover;
   const startedAt = clock.now();
-  const { damage } = await readHealth(store, repository, signal, 'step');
+  const damage = canRepair ? (await readHealth(store, repository, signal, 'step')).damage : undefined;
   if (damage !== undefined) await beforeRepair(store, repository, signal);
   const result = await copy(damage === undefined ? 'Check' : 'Repair');
   if (typeof result === 'string') return result;
