@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
@@ -8,7 +8,7 @@ import { describeDestruction } from '../domain/data/points/volume-destruction.ts
 import type { ResticCopy } from '../domain/objects/point-format/point.ts';
 import { type BackupPlace, backUp } from './backup.ts';
 import { walk } from './files.ts';
-import { saveOverlay } from './overlay.ts';
+import { saveOverlay, uploadOmitted } from './overlay.ts';
 import type { Restic, ResticRun } from './restic.ts';
 
 const COMMON = { point: 'p', owner: 'u', endedHosts: [] };
@@ -59,4 +59,31 @@ test('the size and the sample cover the database, which the last snapshot omits'
 
   expect(contentOf(copy)).toEqual(contentOf(base));
   expect(excluded).toEqual(['db', 'cache']);
+});
+
+/** The rest of a repair's copy, whose base omits `wal`. @param code the exit code of its upload */
+async function afterBase(hasLog: boolean, code = 0) {
+  const scratch = realpathSync(mkdtempSync(join(tmpdir(), 'antipode-overlay-')));
+  onTestFinished(() => rmSync(scratch, { recursive: true }));
+  const volume = join(scratch, 'volume');
+  mkdirSync(join(volume, hasLog ? 'wal' : ''), { recursive: true });
+  if (hasLog) writeFileSync(join(volume, 'wal', '1'), 'commit');
+  const uploaded: string[] = [];
+  const restic: Restic = async (_, { cwd = '' } = {}) => {
+    uploaded.push(readFileSync(join(cwd, 'wal', '1'), 'utf8'));
+    return { code, summary: { snapshot_id: 'b' }, fileErrors: [], output: '' } as unknown as ResticRun;
+  };
+  const place = { volume, scratch, restic, copies: new Map(), onWarning: () => undefined };
+  const base = { kind: 'BackedUp', snapshot: 'a', bytes: 0, bytesUploaded: 0, wasFullRead: true } as const;
+  const operation = { ...COMMON, kind: 'Backup' as const, omit: ['wal'] };
+  return { ...(await uploadOmitted(base, operation, place as unknown as BackupPlace)), uploaded };
+}
+
+test('a repair uploads the log that its copy omits, and keeps no snapshot of it', async () => {
+  expect(await afterBase(true)).toMatchObject({ snapshot: 'a', uploaded: ['commit'], discard: ['b'] });
+});
+
+test('a repair removes no snapshot if that upload fails, but goes on without a log', async () => {
+  expect(await afterBase(true, 1)).toMatchObject({ kind: 'Failed' });
+  expect(await afterBase(false)).toMatchObject({ kind: 'BackedUp', snapshot: 'a' });
 });

@@ -58,6 +58,21 @@ export async function backUpWithCopies(operation: BackupOperation, place: Backup
   return { ...base, overlay, isUnchanged: false, bytesUploaded: base.bytesUploaded + bytesUploaded };
 }
 
+/** For a repair, which would otherwise remove the earlier overlays whose data the omitted paths still have. */
+export async function uploadOmitted(
+  copy: MoverResult,
+  { omit: paths = [], ...operation }: BackupOperation,
+  place: BackupPlace,
+): Promise<MoverResult> {
+  if (copy.kind !== 'BackedUp' || paths.length === 0) return copy;
+  const parts = { kind: 'BackupOverlay' as const, base: copy.snapshot, parent: undefined, paths, files: {} };
+  const added = await saveOverlay({ ...operation, ...parts }, place);
+  const unneeded = added.kind === 'BackedUp' ? [added.snapshot] : 'discard' in added && added.discard;
+  const discard = [...(copy.discard ?? []), ...(unneeded || [])];
+  // A log that cannot be read heals nothing, and must not prevent the repair.
+  return { ...(added.kind === 'Failed' && added.reason !== 'Unreadable' ? added : copy), discard };
+}
+
 /** Every file is read, which also finds writes through mmap. */
 async function saveFolders(operation: OverlayOperation, place: BackupPlace): Promise<MoverResult> {
   const [{ base, paths }, { restic, volume }] = [operation, place];

@@ -17,7 +17,7 @@ import { copyBucket } from './bucket/copy.ts';
 import { checkSlice, repairAround } from './check.ts';
 import { backUpLocalCopy } from './local-copy.ts';
 import { unlessOnlyLogged } from './logged.ts';
-import { backUpWithCopies, saveOverlay } from './overlay.ts';
+import { backUpWithCopies, saveOverlay, uploadOmitted } from './overlay.ts';
 import { prune, unlessStaleIndex, withCurrentIndex } from './prune.ts';
 import { putBack } from './put-back.ts';
 import { restoreOrReplacement } from './replacement.ts';
@@ -70,10 +70,10 @@ export async function runTask(
   if (operation.kind === 'Backup') {
     const copy = (one: BackupOperation) =>
       one.from === undefined ? backUpWithCopies(one, place) : backUpLocalCopy(one, one.from, place);
-    const copyWithoutParent = () => copy({ ...operation, parent: undefined });
+    const copyAll = async () => uploadOmitted(await copy({ ...operation, parent: undefined }), operation, place);
     return unlessOnlyLogged(operation, place, () =>
       operation.integrity === 'Repair'
-        ? repairAround(copyWithoutParent, { ...place, abandoned: operation })
+        ? repairAround(copyAll, { ...place, abandoned: operation })
         : withCurrentIndex(() => copy(operation), restic),
     );
   }

@@ -135,6 +135,8 @@ const backup = z.object({
   from: volumePath.optional(),
   /** Literal paths below the top directory. */
   exclude: z.array(z.string()).optional(),
+  /** Those of them that an overlay will add. */
+  omit: z.array(volumePath).optional(),
   /** The volume is a file-by-file copy, with new inodes and ctimes. */
   hasNewInodes: z.boolean().optional(),
   /** Files that an application is using. */

@@ -329,6 +329,7 @@ export function fileOperation(request: FileRequest, now: Instant) {
       reuse: reuseOf(request, now),
       from: request.from,
       exclude: [...exclude, ...omit],
+      omit: [...omit],
       logged: logged && {
         paths: [...logged.paths],
         base: logged.base && {
