@@ -254,7 +254,7 @@ export function nativeServices(given: NativeEngineDeps): Services {
       };
       return maintainVolumes(context, signal);
     },
-    ...moverOperations(mover, creatorFor),
+    ...moverOperations(mover, creatorFor, mirrors),
   };
   return { engine, points, restorer, mover: moverService };
 }

@@ -262,9 +262,12 @@ export class PvcUse {
 
   /** Call it for every event, including deletions. */
   record(pod: KubeObject): void {
+    for (const name of claimNamesOf(at(pod, 'spec'))) this.note({ ...pod.metadata, name });
+  }
+
+  note(pvc: Key): void {
     if (this.#seenAt.size >= MAX_PVCS) this.reset();
-    for (const name of claimNamesOf(at(pod, 'spec')))
-      this.#seenAt.set(keyText({ ...pod.metadata, name }), this.#clock.tick());
+    this.#seenAt.set(keyText(pvc), this.#clock.tick());
   }
 
   /** No Pod with this PVC has been created, changed or deleted since the result. */

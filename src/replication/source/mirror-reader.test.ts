@@ -402,6 +402,8 @@ test('a PVC is unused from its last Pod or the last list, until the mark that th
 
   expect(unused('other')).toEqual({ from: listedAt, until });
   expect(unused('used')).toEqual({ from: listedAt + 5000, until });
+  mirror.noteUse({ namespace: 'shop', name: 'restored' });
+  expect(unused('restored')?.from).toBe(clock.now());
   expect(unused('other', 'unwatched')).toBeUndefined();
   hear(undefined);
   expect(unused('other')).toBeUndefined();

@@ -127,6 +127,10 @@ export function createMirror(cluster: Cluster, deps: MirrorDeps) {
       currentAsOf(kind, state.marks, namespace),
     /** Returns the latest period in which no Pod used the PVC, if the watch of Pods shows one. */
     unusedPeriod: (pvc: Key): UnusedPeriod | undefined => unusedPeriod(state, pvc),
+    /** Ends that period. A mover writes to the volume through another PVC, which the watch does not show. */
+    noteUse: (pvc: Key): void => {
+      for (const watches of [state.kinds, state.next]) watches.get('Pod')?.pvcUse?.note(pvc);
+    },
     /** Registers the parts that a scenario reads. The lease expires after `hold` unless it is renewed. */
     lease: (scenario: string, parts: ReadonlyMap<string, ReadScope>, hold: Millis): void => {
       const until = tick(deps.clock.tick() + hold);

@@ -13,15 +13,18 @@ import { REPOSITORIES, rotatedRepository, snapshotKey } from '../../../domain/da
 import { failure, type MoverResult, type PutBackOperation, TASK_FILE } from '../../../domain/data/mover/task.ts';
 import { keySecretData } from '../../../domain/objects/point-format/recovery-key.ts';
 import { systemClock } from '../../../system/clock.ts';
+import type { Key } from '../../../system/kube/controller/reconciler.ts';
 import { createSlots } from '../../../system/runtime/slots.ts';
 import { sha256 } from '../../objects/digest.ts';
 import { writeRecord } from '../../points/record-file.ts';
 import { RECORDS } from '../../points/records.ts';
 import { healthKey, markRepository, readHealth, repositoriesIn } from '../../points/repositories.ts';
+import type { Mirrors } from '../../source/mirrors.ts';
+import type { PutBackRequest } from '../../volume-requests.ts';
 import { REPOSITORY_ANNOTATION } from '../kinds.ts';
 import type { MoverDeps } from './access.ts';
-import { putBack } from './put-back.ts';
 import { lockKey } from './repository/repository-lock.ts';
+import { moverOperations } from './service.ts';
 
 const { signal } = new AbortController();
 const clock: typeof systemClock = {
@@ -78,15 +81,17 @@ async function aRestore(source: PutBackOperation['source'] = { snapshot }) {
   };
   const creator = { owner: { namespace: 'dr', name: 'shop', uid: 'u' }, store: 'points' };
   const operation = { id: 'restore1', path: '/ledger', source };
-  const request = { mover, creator, copier: creator, region, claim, users: [], point: 'p', volumes: {}, operation };
+  const restic = { repository, snapshot };
+  const request = { region, claim, users: [], point: 'p', volumes: {}, operation, restic };
+  const used = new Set<string>();
+  const mirrors = { of: () => ({ noteUse: ({ name }: Key) => used.add(name) }) } as unknown as Mirrors;
+  const service = moverOperations(mover as unknown as MoverDeps, () => creator, mirrors);
   const step = () =>
-    putBack(
-      { ...request, restic: { repository, snapshot } } as unknown as Parameters<typeof putBack>[0],
-      signal,
-    );
+    service.putBack?.(request as unknown as PutBackRequest, creator.owner, signal);
   return {
     store,
     tasks,
+    used,
     create,
     lock: (name: string) =>
       mover.slots.take({ key: lockKey(mover as unknown as MoverDeps, name), limit: 1 }, signal),
@@ -193,4 +198,14 @@ test('files are put back beside a first copy, once that has created the reposito
   await start();
 
   expect(tasks).toMatchObject([{ kind: 'PutBack' }]);
+});
+
+test('a PVC without Pods counts as used until its restore has failed, so no point reuses its earlier copy', async () => {
+  const { used, start, end } = await aRestore();
+  await start();
+  used.clear();
+
+  await end(failure('VolumeFull', ''));
+
+  expect([...used]).toEqual(['data']);
 });

@@ -14,6 +14,7 @@ import type { RegionalCopies } from '../../engine.ts';
 import { missingSnapshot } from '../../points/repositories.ts';
 import type { ScenarioIdentity } from '../../scenario.ts';
 import type { Mover } from '../../services.ts';
+import type { Mirrors } from '../../source/mirrors.ts';
 import { tryEach } from '../clean/remove-snapshots.ts';
 import { type PointOwner, pointOf, selectorOf } from '../kinds.ts';
 import {
@@ -50,7 +51,7 @@ export const copiesInRegions =
   (scenario: ScenarioIdentity, region: Cluster): RegionalCopies =>
     regionalCopies({ ...deps, region, creator: creatorFor(scenario) });
 
-export const moverOperations = (mover: MoverDeps, creatorFor: OwnerOf): Omit<Mover, 'maintainVolumes'> => ({
+export const moverOperations = (mover: MoverDeps, creatorFor: OwnerOf, mirrors: Mirrors | undefined): Omit<Mover, 'maintainVolumes'> => ({
   compareVolumes: ({ scenario, ...request }, region, signal) =>
     comparePrefilled({ ...request, region, creator: creatorFor(scenario) }, mover, signal),
   startMovers: ({ scenario, ...request }, region, signal) =>
@@ -64,8 +65,12 @@ export const moverOperations = (mover: MoverDeps, creatorFor: OwnerOf): Omit<Mov
     },
     checkSqlite: (request, owner, signal) =>
       checkSqlite({ ...request, mover, creator: creatorFor(owner) }, signal),
-    putBack: (request, owner, signal) =>
-      putBack({ ...request, mover, creator: creatorFor(owner), copier: creatorFor(request.scenario) }, signal),
+    putBack: (request, owner, signal) => {
+      // However the restore ends, the next capture must read the volume.
+      mirrors?.of(request.region).noteUse(request.claim.metadata);
+      const copier = creatorFor(request.scenario);
+      return putBack({ ...request, mover, creator: creatorFor(owner), copier }, signal);
+    },
     tendSetAside: (request, scenario, signal) =>
       tendSetAside({ ...request, mover, creator: creatorFor(scenario) }, signal),
   }),
