@@ -106,6 +106,14 @@ describe("restic's format", () => {
     return [reader.index(file), reader.snapshot(file), reader.tree(file, compressed)].filter(Boolean);
   }
 
+  test.for([
+    ['replaced-by=restore1', Date.UTC(2027, 0, 1, 9)],
+    ['point=p', undefined],
+  ] as const)('a snapshot with the tag %s has files that were replaced at %s', ([tag, replacedAt]) => {
+    const file = jsonFile({ tree: 't', tags: [tag], time: '2027-01-01T10:00:00.000123456+01:00' });
+    expect(readAll(seal(file))).toEqual([{ trees: ['t'], data: [], replacedAt }]);
+  });
+
   test('a damaged key file, or one with a damaged master key, opens nothing or all', async () => {
     const files = fc.oneof(
       damaged(keyFile()),

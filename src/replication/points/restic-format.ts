@@ -7,8 +7,9 @@ import { createCipheriv, createDecipheriv, createHmac, hkdfSync, scrypt, scryptS
 import { zstdDecompressSync } from 'node:zlib';
 import { poly1305 } from '@noble/ciphers/_poly1305.js';
 import { z } from 'zod';
-import { numberAt } from '../../api/fields.ts';
-import { KEY_HINT, POINT_TAG } from '../../domain/data/mover/repository.ts';
+import { numberAt, textAt } from '../../api/fields.ts';
+import { fromRfc3339 } from '../../domain/base/time.ts';
+import { KEY_HINT, POINT_TAG, REPLACED_TAG } from '../../domain/data/mover/repository.ts';
 import { sha256 } from '../objects/digest.ts';
 import { parseJson } from './record-file.ts';
 
@@ -33,7 +34,8 @@ export interface RepositoryReader {
   isAuthentic(file: Uint8Array): boolean;
   /** The packs that an index file lists. */
   index(file: Uint8Array): readonly { readonly id: string; readonly blobs: readonly Blob[] }[] | undefined;
-  snapshot(file: Uint8Array): References | undefined;
+  /** `replacedAt` (epoch milliseconds) is set if it has the files that a restore has replaced. */
+  snapshot(file: Uint8Array): (References & { readonly replacedAt?: number | undefined }) | undefined;
   tree(pack: Uint8Array, blob: Blob): References | undefined;
   /** Another snapshot file with the same files, which belongs to this recovery point. */
   retagged(file: Uint8Array, point: string): Uint8Array | undefined;
@@ -92,7 +94,9 @@ export const openRepository: OpenRepository = (keyFile, password) => {
     },
     snapshot: (body) => {
       const { data } = snapshotSchema.safeParse(document(body));
-      return data && { trees: [data.tree], data: [] };
+      const isReplaced = data?.tags?.some((tag) => tag.startsWith(REPLACED_TAG));
+      const replacedAt = isReplaced ? fromRfc3339(textAt(data, 'time') ?? '') : undefined;
+      return data && { trees: [data.tree], data: [], replacedAt };
     },
     retagged: (body, point) => {
       const { data } = snapshotSchema.safeParse(document(body));

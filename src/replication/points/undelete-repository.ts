@@ -26,6 +26,8 @@ export interface RepositoryRequest {
   readonly password: string;
   /** The first decides between repositories that were created one after another at this path. */
   readonly snapshots: readonly string[];
+  /** The files that restores have replaced since then (epoch milliseconds) are wanted too, for their undo. */
+  readonly replacedSince?: number | undefined;
 }
 
 export interface RepositoryPlan {
@@ -37,11 +39,12 @@ export interface RepositoryPlan {
   readonly packs: readonly Version[];
   /** Why a snapshot is incomplete, by its ID. */
   readonly problems: ReadonlyMap<string, string>;
+  readonly hasReplaced?: boolean;
 }
 
 /** @throws StoreError */
 export async function planRepository(
-  { repository, password, snapshots }: RepositoryRequest,
+  { repository, password, snapshots: named, replacedSince }: RepositoryRequest,
   history: FileHistory,
   open: OpenRepository,
 ): Promise<RepositoryPlan> {
@@ -60,7 +63,7 @@ export async function planRepository(
     (found) => found ?? [],
   );
   const readers = keyFiles.flatMap(({ value }) => (typeof value === 'string' ? [] : value));
-  const first = await intact(`${folder}snapshots/${snapshots[0]}`, (body) =>
+  const first = await intact(`${folder}snapshots/${named[0]}`, (body) =>
     readers.find((one) => one.isAuthentic(body)),
   );
   const reader = first?.value ?? readers.find(({ id }) => readers.every((one) => one.id === id));
@@ -68,18 +71,20 @@ export async function planRepository(
     reader && (await history.find(`${folder}config`, (body) => reader.isAuthentic(body) || undefined));
   if (reader === undefined || config === undefined) {
     const problem = `the key, config or snapshot in repository ${repository} has no intact version`;
-    return { files: [], hide: [], packs: [], problems: new Map(snapshots.map((id) => [id, problem])) };
+    return { files: [], hide: [], packs: [], problems: new Map(named.map((id) => [id, problem])) };
   }
   const roots = await inParallel(
     history
       .keys(`${folder}snapshots/`)
-      .filter((key) => history.isVisible(key) || snapshots.includes(idOf(key))),
+      .filter((key) => replacedSince !== undefined || history.isVisible(key) || named.includes(idOf(key))),
     CONCURRENT_REQUESTS,
     (key) => intact(key, (body) => reader.snapshot(body)),
   );
   const found = new Map(
     roots.flatMap((root) => (root === undefined ? [] : [[idOf(root.version.key), root] as const])),
   );
+  const replaced = [...found].filter(([, { value }]) => (value.replacedAt ?? 0) > (replacedSince ?? Infinity));
+  const snapshots = [...named, ...replaced.map(([id]) => id)];
   const { indexes, locations } = await readIndexes(folder, history, reader);
   const walk = await walkTrees(
     snapshots.flatMap((id) => found.get(id)?.value ?? []),
@@ -124,7 +129,8 @@ export async function planRepository(
   const hide = ['keys', 'index', 'snapshots']
     .flatMap((kind) => history.keys(`${folder}${kind}/`))
     .filter((key) => history.isVisible(key) && !kept.has(key));
-  return { files, hide, packs: files.filter(({ key }) => usedPacks.has(key)), problems };
+  const hasReplaced = replaced.length > 0;
+  return { files, hide, packs: files.filter(({ key }) => usedPacks.has(key)), problems, hasReplaced };
 }
 
 const idOf = (key: string): string => key.slice(key.lastIndexOf('/') + 1);

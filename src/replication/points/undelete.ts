@@ -14,6 +14,7 @@ import {
   replacementOf,
   repositoryPassword,
   snapshotsOf,
+  UNDO_PERIOD,
 } from '../../domain/data/mover/repository.ts';
 import { retained, retentionPolicy } from '../../domain/data/points/retention.ts';
 import { traitsOf } from '../../domain/data/volumes/methods.ts';
@@ -116,6 +117,7 @@ export async function planRollback(
   const repositories = await planRepositories(
     [chosen, ...candidates].map(({ manifest }) => manifest),
     search,
+    capturedAt(chosen) - UNDO_PERIOD,
   );
   const isWhole = ({ manifest }: FoundPoint): boolean =>
     history.newest(storedArchiveKey(manifest)) !== undefined &&
@@ -242,14 +244,19 @@ async function retainedNames(chosen: FoundPoint, earlier: readonly FoundPoint[],
 async function planRepositories(
   manifests: readonly PointManifest[],
   { store, history, keyring }: Search,
+  replacedSince?: number,
 ): Promise<ReadonlyMap<string, RepositoryPlan>> {
   const plans = new Map<string, RepositoryPlan>();
   if (keyring === undefined) return plans;
   const copies = manifests.flatMap(({ volumes = [] }) => volumes.flatMap(({ restic }) => restic ?? []));
-  for (const [repository, own] of Map.groupBy(copies, (copy) => copy.repository)) {
+  const used = Map.groupBy(copies, (copy) => copy.repository);
+  // After a key rotation, replaced files may be in a repository that no point uses.
+  const markers = replacedSince === undefined ? [] : history.keys(REPOSITORY_MARKERS);
+  for (const repository of new Set([...used.keys(), ...markers.map((key) => key.slice(REPOSITORY_MARKERS.length))])) {
     const password = repositoryPassword(keyOfRepository(repository, keyring).secret, repository);
-    const request = { repository, password, snapshots: own.flatMap(snapshotsOf) };
-    plans.set(repository, await planRepository(request, history, store.openRepository));
+    const request = { repository, password, snapshots: used.get(repository)?.flatMap(snapshotsOf) ?? [], replacedSince };
+    const plan = await planRepository(request, history, store.openRepository);
+    if (used.has(repository) || plan.hasReplaced === true) plans.set(repository, plan);
   }
   return plans;
 }

@@ -227,7 +227,9 @@ export const openRepository: OpenRepository = (keyFile, password) => {
     },
     snapshot: (file) => {
       const snapshot = parse(file);
-      return isOf('snapshots', snapshot) ? { trees: [], data: snapshot.packs } : undefined;
+      if (!isOf('snapshots', snapshot)) return undefined;
+      const replacedAt = snapshot.replacedBy === undefined ? undefined : snapshot.time;
+      return { trees: [], data: snapshot.packs, replacedAt };
     },
     tree: () => undefined,
     retagged: (file, point) => {

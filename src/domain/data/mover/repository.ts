@@ -143,7 +143,7 @@ export const isAbandonedLock = (
 
 /** Another operator that shares the bucket may not have published its recovery point yet. */
 const OTHER_OWNERS_GRACE = minutes(24 * 60);
-const UNDO_PERIOD = minutes(30 * 24 * 60);
+export const UNDO_PERIOD = minutes(30 * 24 * 60);
 
 export interface StoredSnapshot {
   readonly id: string;
