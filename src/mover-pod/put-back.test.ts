@@ -1,4 +1,13 @@
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, matchesGlob } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
@@ -127,10 +136,13 @@ test('a folder with more files than restic has memory for is downloaded in batch
     for (const path of args[0] === 'ls' ? ['/mail', ...paths] : [])
       options?.onLine?.(args.includes('--json') ? JSON.stringify({ path }) : path);
     if (args[0] !== 'restore') return DONE;
-    const values = (flag: string) => args.flatMap((arg) => (arg.startsWith(flag) ? arg.slice(flag.length) : []));
+    const values = (flag: string) =>
+      args.flatMap((arg) => (arg.startsWith(flag) ? arg.slice(flag.length) : []));
     const [target = ''] = values('--target=');
     const written = paths
-      .filter((path) => values('--include=').findLast((one) => matches(path, one.replace('!', '')))?.[0] === '/')
+      .filter(
+        (path) => values('--include=').findLast((one) => matches(path, one.replace('!', '')))?.[0] === '/',
+      )
       .filter((path) => !existsSync(target + path));
     if (written.length > 4) return { ...DONE, code: null };
     mkdirSync(join(target, 'mail'), { recursive: true });
@@ -139,7 +151,13 @@ test('a folder with more files than restic has memory for is downloaded in batch
   };
   const operation = { id: 'restore1', path: '/mail', source: { snapshot: 'a' } } as PutBackOperation;
 
-  const result = await putBack(operation, { volume, restic, keeper: restic, earlier: [], memoryBytes: 20_000 });
+  const result = await putBack(operation, {
+    volume,
+    restic,
+    keeper: restic,
+    earlier: [],
+    memoryBytes: 20_000,
+  });
 
   expect(result).toEqual(CHANGED);
   expect(readdirSync(join(volume, 'mail'))).toEqual(names);

@@ -70,7 +70,9 @@ export async function restore(operation: RestoreOperation, place: RestorePlace):
   const canTrustTimestamps = changes.isComplete && reread?.count !== 1;
   unlinkForRecreation(target, canTrustTimestamps, selection?.entries());
   if (canTrustTimestamps && reread !== undefined) markSlice(target, reread);
-  const batches = canTrustTimestamps ? [] : batchesAt(await boundariesOf(operation, restic, place.memoryBytes));
+  const batches = canTrustTimestamps
+    ? []
+    : batchesAt(await boundariesOf(operation, restic, place.memoryBytes));
   const overwrite = canTrustTimestamps || batches.length > 0 ? 'if-changed' : 'always';
   let run = await download(operation, { overwrite, batches, patterns: selection?.patterns }, target, restic);
   // Damage is confirmed by comparing content, because restic also sets the times of files that it failed to write.

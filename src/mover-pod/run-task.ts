@@ -70,7 +70,8 @@ export async function runTask(
   if (operation.kind === 'Backup') {
     const copy = (one: BackupOperation) =>
       one.from === undefined ? backUpWithCopies(one, place) : backUpLocalCopy(one, one.from, place);
-    const copyAll = async () => uploadOmitted(await copy({ ...operation, parent: undefined }), operation, place);
+    const copyAll = async () =>
+      uploadOmitted(await copy({ ...operation, parent: undefined }), operation, place);
     return unlessOnlyLogged(operation, place, () =>
       operation.integrity === 'Repair'
         ? repairAround(copyAll, { ...place, abandoned: operation })

@@ -24,10 +24,14 @@ export async function readHealth(
   return (await readRecord(from, RECORDS.repositoryHealth, healthKey(repository), signal)) ?? {};
 }
 
+/** @throws StoreError */
+export const exists = async (store: Pick<Store, 'get'>, key: string, signal: AbortSignal): Promise<boolean> =>
+  (await emptyIfOversized(store.get(key, signal))) !== undefined;
+
 /** Call it before anything is written to the repository. @throws StoreError */
 export async function markRepository(store: Store, repository: string, signal: AbortSignal): Promise<void> {
   const marker = REPOSITORY_MARKERS + repository;
-  if ((await emptyIfOversized(recently(store, 'marker').get(marker, signal))) === undefined)
+  if (!(await exists(recently(store, 'marker'), marker, signal)))
     await store.put(marker, new Uint8Array(), signal);
 }
 
@@ -54,8 +58,7 @@ export async function missingSnapshot(
   signal: AbortSignal,
 ): Promise<string | undefined> {
   for (const id of snapshotsOf(copy))
-    if ((await emptyIfOversized(store.get(snapshotKey(copy.repository, id), signal))) === undefined)
-      return id;
+    if (!(await exists(store, snapshotKey(copy.repository, id), signal))) return id;
   return undefined;
 }
 

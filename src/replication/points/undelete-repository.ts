@@ -83,7 +83,9 @@ export async function planRepository(
   const found = new Map(
     roots.flatMap((root) => (root === undefined ? [] : [[idOf(root.version.key), root] as const])),
   );
-  const replaced = [...found].filter(([, { value }]) => (value.replacedAt ?? 0) > (replacedSince ?? Infinity));
+  const replaced = [...found].filter(
+    ([, { value }]) => (value.replacedAt ?? 0) > (replacedSince ?? Infinity),
+  );
   const snapshots = [...named, ...replaced.map(([id]) => id)];
   const { indexes, locations } = await readIndexes(folder, history, reader);
   const walk = await walkTrees(

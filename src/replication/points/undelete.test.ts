@@ -8,7 +8,13 @@ import { released } from '../../../test/support/permit.ts';
 import { RELEASED_BUCKETS, releasedBucket } from '../../../test/support/released.ts';
 import { withKeyring } from '../../../test/support/store/keyring.ts';
 import { type Instant, instant } from '../../domain/base/time.ts';
-import { keyOfRepository, REPOSITORIES, REPOSITORY_MARKERS, repositoryPassword, snapshotKey } from '../../domain/data/mover/repository.ts';
+import {
+  keyOfRepository,
+  REPOSITORIES,
+  REPOSITORY_MARKERS,
+  repositoryPassword,
+  snapshotKey,
+} from '../../domain/data/mover/repository.ts';
 import type { Keyring } from '../../domain/objects/point-format/recovery-key.ts';
 import type { ScenarioName } from '../scenario.ts';
 import { holdKey, MANIFESTS, manifestKey, nameOfKey } from './layout.ts';
@@ -163,10 +169,14 @@ describe('the files that a restore has replaced', () => {
   /** Adds such a snapshot to a repository of the points, or to one that no point uses, and empties the bucket. */
   async function undeleted(daysAgo: number, isUsed: boolean) {
     const { store, objects, keys, contents } = await loaded('816c95d6');
-    const { point } = (await planRollback(store, { namespace: 'dr', name: 'compat-816c95d6' }, undefined, signal)) ?? {};
+    const { point } =
+      (await planRollback(store, { namespace: 'dr', name: 'compat-816c95d6' }, undefined, signal)) ?? {};
     const [restic, keyring] = [point?.manifest.volumes?.[0]?.restic, await store.keyring?.(signal)];
     assert(point && restic && keyring);
-    const password = repositoryPassword(keyOfRepository(restic.repository, keyring).secret, restic.repository);
+    const password = repositoryPassword(
+      keyOfRepository(restic.repository, keyring).secret,
+      restic.repository,
+    );
     const repository = isUsed ? restic.repository : `${restic.repository}-unused`;
     objects.set(REPOSITORY_MARKERS + repository, new Uint8Array());
     for (const key of isUsed ? [] : keys(`${REPOSITORIES}${restic.repository}/`))
@@ -186,10 +196,16 @@ describe('the files that a restore has replaced', () => {
       return typeof found === 'object' ? { ...found, snapshot } : openOnce(key, given);
     };
     objects.clear();
-    const rollback = await planRollback({ ...store, openRepository: open }, point.manifest.scenario, undefined, signal);
+    const rollback = await planRollback(
+      { ...store, openRepository: open },
+      point.manifest.scenario,
+      undefined,
+      signal,
+    );
     assert(rollback);
     await rollBack(store, rollback, signal);
-    const hasRepository = keys(`${repository}/data/`).length > 0 && REPOSITORY_MARKERS + repository in contents();
+    const hasRepository =
+      keys(`${repository}/data/`).length > 0 && REPOSITORY_MARKERS + repository in contents();
     return { hasSnapshot: snapshotKey(repository, digest(file)) in contents(), hasRepository };
   }
 
@@ -197,9 +213,12 @@ describe('the files that a restore has replaced', () => {
     expect(await undeleted(29, isUsed)).toEqual({ hasSnapshot: true, hasRepository: true });
   });
 
-  test.for([true, false])('stay deleted once expired, if a point uses their repository: %s', async (isUsed) => {
-    expect(await undeleted(31, isUsed)).toEqual({ hasSnapshot: false, hasRepository: isUsed });
-  });
+  test.for([true, false])(
+    'stay deleted once expired, if a point uses their repository: %s',
+    async (isUsed) => {
+      expect(await undeleted(31, isUsed)).toEqual({ hasSnapshot: false, hasRepository: isUsed });
+    },
+  );
 });
 
 describe('pruned points', () => {

@@ -23,7 +23,6 @@ import type { PointManifest, PointVolume } from '../../domain/objects/point-form
 import type { Keyring } from '../../domain/objects/point-format/recovery-key.ts';
 import { orError } from '../../system/runtime/deadline.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';
-import { emptyIfOversized } from '../../system/store/limits.ts';
 import type { Store, Version, Versions } from '../../system/store/store.ts';
 import { PointDamagedError, type PublishedPoint } from '../engine.ts';
 import type { PointSummary } from '../kept-points.ts';
@@ -44,7 +43,7 @@ import { checkArchive, checkPoint } from './points.ts';
 import { retentionCandidate } from './prune.ts';
 import { parseJson, parseRecord } from './record-file.ts';
 import { kindOfKey, RECORDS } from './records.ts';
-import { matchesName } from './repositories.ts';
+import { isIntact } from './repositories.ts';
 import type { OpenRepository } from './restic-format.ts';
 import { CONCURRENT_PACKS, FileHistory, planRepository, type RepositoryPlan } from './undelete-repository.ts';
 
@@ -252,9 +251,17 @@ async function planRepositories(
   const used = Map.groupBy(copies, (copy) => copy.repository);
   // After a key rotation, replaced files may be in a repository that no point uses.
   const markers = replacedSince === undefined ? [] : history.keys(REPOSITORY_MARKERS);
-  for (const repository of new Set([...used.keys(), ...markers.map((key) => key.slice(REPOSITORY_MARKERS.length))])) {
+  for (const repository of new Set([
+    ...used.keys(),
+    ...markers.map((key) => key.slice(REPOSITORY_MARKERS.length)),
+  ])) {
     const password = repositoryPassword(keyOfRepository(repository, keyring).secret, repository);
-    const request = { repository, password, snapshots: used.get(repository)?.flatMap(snapshotsOf) ?? [], replacedSince };
+    const request = {
+      repository,
+      password,
+      snapshots: used.get(repository)?.flatMap(snapshotsOf) ?? [],
+      replacedSince,
+    };
     const plan = await planRepository(request, history, store.openRepository);
     if (used.has(repository) || plan.hasReplaced === true) plans.set(repository, plan);
   }
@@ -294,7 +301,7 @@ async function planHealth(plans: ReadonlyMap<string, RepositoryPlan>, { history 
 async function archiveFiles(manifest: PointManifest, search: Search) {
   const { store, history, signal } = search;
   const archive = storedArchiveKey(manifest);
-  const isIntact = async (body: Uint8Array): Promise<boolean> => {
+  const isComplete = async (body: Uint8Array): Promise<boolean> => {
     const getRange: Store['getRange'] = async (_, { offset, length }) =>
       body.subarray(offset, offset + length);
     return (
@@ -303,7 +310,7 @@ async function archiveFiles(manifest: PointManifest, search: Search) {
   };
   const others = history.keys(backupFolder(manifest.name)).filter((key) => key !== archive);
   return [
-    await history.best(archive, isIntact),
+    await history.best(archive, isComplete),
     ...(await inParallel(others, 1, (key) => bestVersion(key, search))),
   ];
 }
@@ -366,9 +373,7 @@ export async function checkRollback(
   for (const volume of manifest.volumes ?? []) {
     const packs = plans.get(volume.restic?.repository ?? '')?.packs ?? [];
     const damaged = await inParallel(packs, CONCURRENT_PACKS, async ({ key }) =>
-      matchesName(key, (await emptyIfOversized(store.get(key, signal))) ?? new Uint8Array())
-        ? []
-        : [`${key} has no intact version`],
+      (await isIntact(store, key, signal)) ? [] : [`${key} has no intact version`],
     );
     const isForeign = traitsOf(volume)?.location === 'store' && volume.restic === undefined;
     const problem = isForeign

@@ -10,7 +10,12 @@ import { aKey, keyringOf } from '../../../../test/support/store/keyring.ts';
 import { at, fieldsAt, parseJson, textAt } from '../../../api/fields.ts';
 import { millis } from '../../../domain/base/time.ts';
 import { REPOSITORIES, rotatedRepository, snapshotKey } from '../../../domain/data/mover/repository.ts';
-import { failure, type MoverResult, type PutBackOperation, TASK_FILE } from '../../../domain/data/mover/task.ts';
+import {
+  failure,
+  type MoverResult,
+  type PutBackOperation,
+  TASK_FILE,
+} from '../../../domain/data/mover/task.ts';
 import { keySecretData } from '../../../domain/objects/point-format/recovery-key.ts';
 import { systemClock } from '../../../system/clock.ts';
 import type { Key } from '../../../system/kube/controller/reconciler.ts';
@@ -86,8 +91,7 @@ async function aRestore(source: PutBackOperation['source'] = { snapshot }) {
   const used = new Set<string>();
   const mirrors = { of: () => ({ noteUse: ({ name }: Key) => used.add(name) }) } as unknown as Mirrors;
   const service = moverOperations(mover as unknown as MoverDeps, () => creator, mirrors);
-  const step = () =>
-    service.putBack?.(request as unknown as PutBackRequest, creator.owner, signal);
+  const step = () => service.putBack?.(request as unknown as PutBackRequest, creator.owner, signal);
   return {
     store,
     tasks,

@@ -3,7 +3,11 @@
 import { textAt } from '../../../api/fields.ts';
 import { objectKey } from '../../../api/object.ts';
 import { explainFailure, startOfTask } from '../../../domain/data/mover/pod.ts';
-import { earlierRepositories, otherRepositories, REPOSITORIES } from '../../../domain/data/mover/repository.ts';
+import {
+  earlierRepositories,
+  otherRepositories,
+  REPOSITORIES,
+} from '../../../domain/data/mover/repository.ts';
 import { isReadWriteMany } from '../../../domain/data/mover/source-node.ts';
 import type { Connection, FailureReason } from '../../../domain/data/mover/task.ts';
 import { snapshotTimeoutOf } from '../../../domain/data/volumes/snapshots.ts';
@@ -11,8 +15,7 @@ import { MOVER_NAMESPACE } from '../../../domain/objects/own-names.ts';
 import type { Observation } from '../../../domain/records/journal/reducer.ts';
 import { listOf } from '../../../system/kube/requests.ts';
 import { PODS } from '../../../system/kube/resource-types.ts';
-import { emptyIfOversized } from '../../../system/store/limits.ts';
-import { markRepository, readHealth, repositoriesIn } from '../../points/repositories.ts';
+import { exists, markRepository, readHealth, repositoriesIn } from '../../points/repositories.ts';
 import type { PutBackRequest } from '../../volume-requests.ts';
 import { LIVE_LABEL, MOVER_LABEL, type PointOwner, REPOSITORY_ANNOTATION } from '../kinds.ts';
 import { volumeOfClaim } from '../persistent-volumes.ts';
@@ -81,7 +84,9 @@ export async function putBack(request: Request, signal: AbortSignal): Promise<Ob
     const copy = 'undo' in operation.source ? {} : { copy: operation.source };
     const work = { ...copy, repository: keeper, startedAt: startOfTask(run.pod) ?? mover.clock.now() };
     // The result does not name the damaged one of several repositories.
-    const cause = sessions.every(([one]) => one === keeper) ? await diagnose(result, work, mover, signal) : result;
+    const cause = sessions.every(([one]) => one === keeper)
+      ? await diagnose(result, work, mover, signal)
+      : result;
     const message = explainFailure(cause, region.name);
     return { kind: RETRIED.includes(cause.reason) ? 'blocked' : 'failed', message };
   }
@@ -104,7 +109,7 @@ async function start(
   if (other !== undefined) return { kind: 'waiting', message: `waiting for ${objectKey(other)} to stop` };
   await markRepository(mover.store, keeper, signal);
   // After a key rotation, no copy may have created it yet.
-  if ((await emptyIfOversized(mover.store.get(`${REPOSITORIES}${keeper}/config`, signal))) === undefined)
+  if (!(await exists(mover.store, `${REPOSITORIES}${keeper}/config`, signal)))
     return create(request, keeper, access, signal);
   const volume = await volumeOfClaim(claim, region, signal);
   if (volume === undefined) return { kind: 'failed', message: 'its PersistentVolume is gone' };
@@ -121,7 +126,8 @@ async function start(
   const seLinuxLevel = placement.seLinuxLevel ?? 's0';
   const { source, earlier: sessions } = await sourcesOf(request, keeper, access, signal);
   const earlier: Record<string, Connection> = {};
-  for (const [one, use, session] of sessions) earlier[session] = await connectionFor(access, one, use, signal);
+  for (const [one, use, session] of sessions)
+    earlier[session] = await connectionFor(access, one, use, signal);
   const job = {
     pod: { ...placement, name, marks, seLinuxLevel, volume: { claim: name, readOnly: false } },
     repository: source,

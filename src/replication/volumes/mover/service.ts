@@ -51,7 +51,11 @@ export const copiesInRegions =
   (scenario: ScenarioIdentity, region: Cluster): RegionalCopies =>
     regionalCopies({ ...deps, region, creator: creatorFor(scenario) });
 
-export const moverOperations = (mover: MoverDeps, creatorFor: OwnerOf, mirrors: Mirrors | undefined): Omit<Mover, 'maintainVolumes'> => ({
+export const moverOperations = (
+  mover: MoverDeps,
+  creatorFor: OwnerOf,
+  mirrors: Mirrors | undefined,
+): Omit<Mover, 'maintainVolumes'> => ({
   compareVolumes: ({ scenario, ...request }, region, signal) =>
     comparePrefilled({ ...request, region, creator: creatorFor(scenario) }, mover, signal),
   startMovers: ({ scenario, ...request }, region, signal) =>

@@ -50,7 +50,13 @@ function aStore() {
 
 /** Copies a PVC that no Pod used when the capture was planned. @param objects those of the region; gets the mover Pod */
 async function copyUnused(
-  { mode = 'ReadWriteMany', hasJob = false, isSourceFenced = false, result = BACKED_UP as object, store = aStore() },
+  {
+    mode = 'ReadWriteMany',
+    hasJob = false,
+    isSourceFenced = false,
+    result = BACKED_UP as object,
+    store = aStore(),
+  },
   request: Partial<BackupRequest> = {},
   objects: KubeObject[] = [],
 ) {

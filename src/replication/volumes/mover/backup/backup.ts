@@ -9,11 +9,7 @@ import { withOverlay } from '../../../../domain/data/databases/online-backup.ts'
 import { trackingPeriodOf, wasNeverCompared } from '../../../../domain/data/mover/block-copy.ts';
 import { afterSweep, dueSweep } from '../../../../domain/data/mover/daily-read.ts';
 import { explainFailure, type PodRequest } from '../../../../domain/data/mover/pod.ts';
-import {
-  keyOfRepository,
-  snapshotKey,
-  snapshotsOf,
-} from '../../../../domain/data/mover/repository.ts';
+import { keyOfRepository, snapshotKey, snapshotsOf } from '../../../../domain/data/mover/repository.ts';
 import type { SecondCopy } from '../../../../domain/data/mover/repository-health.ts';
 import { isReadWriteMany, isUnpinnedHostPath } from '../../../../domain/data/mover/source-node.ts';
 import type {

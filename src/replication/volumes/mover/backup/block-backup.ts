@@ -15,8 +15,7 @@ import type { BlockBackupOperation, MoverResult } from '../../../../domain/data/
 import type { BlockCopy } from '../../../../domain/objects/point-format/copy-records.ts';
 import type { ResticCopy } from '../../../../domain/objects/point-format/point.ts';
 import { getOne, type KindName } from '../../../../system/kube/requests.ts';
-import { emptyIfOversized } from '../../../../system/store/limits.ts';
-import { readHealth } from '../../../points/repositories.ts';
+import { exists, readHealth } from '../../../points/repositories.ts';
 import { orRefusal } from '../../methods/method.ts';
 import type { MoverAccess, MoverDeps } from '../access.ts';
 import { updateHealth } from '../repository/health.ts';
@@ -47,10 +46,8 @@ export async function planBlocks(
 ): Promise<BlockPlan> {
   const { volume, repository, clone } = request;
   const earlier = request.parent?.restic;
-  const parent =
-    earlier &&
-    (await emptyIfOversized(mover.store.get(snapshotKey(repository, earlier.snapshot), signal))) &&
-    earlier;
+  const isStored = earlier && (await exists(mover.store, snapshotKey(repository, earlier.snapshot), signal));
+  const parent = isStored ? earlier : undefined;
   const type = fileSystemOf(volume);
   const fileSystem =
     type === undefined

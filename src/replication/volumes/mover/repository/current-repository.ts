@@ -10,10 +10,9 @@ import {
   withoutKeySuffix,
 } from '../../../../domain/data/mover/repository.ts';
 import { orError } from '../../../../system/runtime/deadline.ts';
-import { emptyIfOversized } from '../../../../system/store/limits.ts';
 import { recently } from '../../../../system/store/recent-reads.ts';
 import { StoreError } from '../../../../system/store/store.ts';
-import { readHealth } from '../../../points/repositories.ts';
+import { exists, readHealth } from '../../../points/repositories.ts';
 import { type MoverAccess, type MoverDeps, type RepositoryName, recoveryKeys } from '../access.ts';
 
 /**
@@ -32,9 +31,7 @@ export async function currentRepository(
   // Once the earlier keys are retired, only the store shows that there was a rotation.
   const isRotated =
     keyring.keys.length > 1 ||
-    (await emptyIfOversized(
-      recently(mover.store, 'marker').get(`${REPOSITORY_MARKERS}${rotated}`, signal),
-    )) !== undefined;
+    (await exists(recently(mover.store, 'marker'), REPOSITORY_MARKERS + rotated, signal));
   const first = isRotated ? rotated : repository;
   // Nothing shows why a deleted repository was replaced once its versions have expired, or it is back.
   let current = last !== undefined && isSameLine(first, last) ? last : first;
@@ -53,11 +50,7 @@ async function awaitsUndelete(
   signal: AbortSignal,
 ): Promise<boolean> {
   const config = `${REPOSITORIES}${repository}/config`;
-  if (
-    store.versions === undefined ||
-    (await emptyIfOversized(recently(store, 'step').get(config, signal))) !== undefined
-  )
-    return false;
+  if (store.versions === undefined || (await exists(recently(store, 'step'), config, signal))) return false;
   const versions = await orError(store.versions.list(config, signal), StoreError, signal);
   if (versions instanceof StoreError) {
     // Without a lock in the spec, the server or the key may be unable to list versions.

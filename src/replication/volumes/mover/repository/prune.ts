@@ -38,7 +38,11 @@ export async function pruneRepositories(
 ): Promise<readonly string[]> {
   const { mover } = access;
   const problems: string[] = [];
-  for (const repository of await repositoriesIn(mover.store, repositoryPrefix(context.creator.owner), signal)) {
+  for (const repository of await repositoriesIn(
+    mover.store,
+    repositoryPrefix(context.creator.owner),
+    signal,
+  )) {
     const problem = await admitted(access, { kind: 'Upkeep' }, signal, () =>
       exclusively(mover, repository, signal, () =>
         orRefusal(() => pruneOne(repository, access, context, signal)),
@@ -90,7 +94,10 @@ async function pruneOne(
   const selector = moverSelector(creator, 'prune', repository);
   const since = mover.clock.tick();
   const guard = async (guarding: AbortSignal): Promise<string | undefined> => {
-    if (between(since, mover.clock.tick()) < START_GRACE || !mover.slots.isAwaited(lockKey(mover, repository)))
+    if (
+      between(since, mover.clock.tick()) < START_GRACE ||
+      !mover.slots.isAwaited(lockKey(mover, repository))
+    )
       return undefined;
     const pod = await getOne(region, PODS, { namespace: MOVER_NAMESPACE, name: job.pod.name }, guarding);
     return pod !== undefined && podState(pod).kind === 'starting'
