@@ -21,7 +21,10 @@ const DAMAGED = { ...FAILED, damage: failure('RepositoryDamaged', 'a pack is gon
 const CHANGED = { kind: 'PutBack', hasChanged: true };
 
 /** Puts `/ledger` back from the snapshot `a`. @param answer replaces the usual result of a command */
-async function putBackLedger(answer: (...command: Parameters<Restic>) => ResticRun | undefined) {
+async function putBackLedger(
+  answer: (...command: Parameters<Restic>) => ResticRun | undefined,
+  source: PutBackOperation['source'] = { snapshot: 'a' },
+) {
   const volume = realpathSync(mkdtempSync(join(tmpdir(), 'antipode-put-back-')));
   onTestFinished(() => rmSync(volume, { recursive: true }));
   const restic: Restic = async (args, options) => {
@@ -34,7 +37,7 @@ async function putBackLedger(answer: (...command: Parameters<Restic>) => ResticR
     writeFileSync(join(target, 'ledger'), '42');
     return DONE;
   };
-  const operation = { id: 'restore1', path: '/ledger', source: { snapshot: 'a' } } as PutBackOperation;
+  const operation = { id: 'restore1', path: '/ledger', source } as PutBackOperation;
   const result = await putBack(operation, { volume, restic, keeper: restic, earlier: [] });
   return { result, hasLedger: existsSync(join(volume, 'ledger')) };
 }
@@ -79,6 +82,18 @@ test('the upload of a volume that was set aside stands in for the lost snapshot'
   });
 
   expect(outcome).toEqual({ result: CHANGED, hasLedger: true });
+});
+
+test('the files beside a database come from their own snapshot, or else from the upload that names the base', async () => {
+  const source = { snapshot: 'a', otherFiles: { snapshot: 'later', omitted: ['db'] } };
+  const withOnly = (stored: string) =>
+    putBackLedger((args, options) => {
+      if (args.includes('--tag=replaces=a')) options?.onLine?.(JSON.stringify([{ id: 'upload' }]));
+      return args[0] === 'ls' && args[1] !== stored ? FAILED : undefined;
+    }, source);
+
+  expect(await withOnly('later')).toEqual({ result: CHANGED, hasLedger: true });
+  expect(await withOnly('upload')).toEqual({ result: CHANGED, hasLedger: true });
 });
 
 /** Undoes a restore. Each repository lists its snapshots, in which `/ledger` has the snapshot's ID, or is an exit code. */

@@ -21,6 +21,7 @@ import { isWithin } from '../domain/base/paths.ts';
 import { formatBytes } from '../domain/base/progress.ts';
 import { REPLACED_TAG, snapshotsOf } from '../domain/data/mover/repository.ts';
 import { failure, type MoverResult, type PutBackOperation } from '../domain/data/mover/task.ts';
+import type { CopySnapshots } from '../domain/objects/point-format/copy-records.ts';
 import { findMissingPacks } from './check.ts';
 import { databaseFilesOf } from './database-files.ts';
 import { MoverError } from './error.ts';
@@ -78,7 +79,7 @@ async function attempt(operation: PutBackOperation, place: Place): Promise<Mover
     await uploadReplaced(place);
     const downloads = await ('undo' in source
       ? replacedBy(source.undo, place)
-      : differences(snapshotsOf(source), operation.path, place));
+      : differences(source, operation.path, place));
     for (const download of downloads)
       await apply(download, operation, place).finally(() => uploadReplaced(place));
     return { kind: 'PutBack', hasChanged: downloads.length > 0 };
@@ -117,7 +118,7 @@ async function replacedBy(id: string, { keeper, earlier }: Place): Promise<reado
 }
 
 /** Selects what the volume lacks, so that a few files of a large folder need little room. */
-async function differences(snapshots: readonly string[], path: string, place: Place): Promise<Download[]> {
+async function differences(copy: CopySnapshots, path: string, place: Place): Promise<Download[]> {
   const downloads: (Download & { paths: string[] })[] = [];
   const isOfDatabase = databaseFilesOf(place.volume);
   let count = 0;
@@ -142,7 +143,8 @@ async function differences(snapshots: readonly string[], path: string, place: Pl
     last.files += 1;
     last.bytes += numberAt(node, 'size') ?? 0;
   };
-  for (const snapshot of snapshots) {
+  // The paths that `otherFiles` omits belong to databases, and are never put back.
+  for (const snapshot of snapshotsOf(copy.otherFiles ?? copy)) {
     const args = ['ls', snapshot, path, '--recursive', '--json', '--no-lock'];
     check(await place.restic(args, { progress: {}, onLine: (line) => add(snapshot, line) }));
   }

@@ -7,7 +7,6 @@ import { dataMountOf, serversOf } from '../data/databases/data-mount.ts';
 import { locate } from '../data/databases/online-backup.ts';
 import { candidatesIn } from '../data/databases/recognise.ts';
 import { pvcNameFromKey } from '../data/volumes/unprotected.ts';
-import type { CopySnapshots } from '../objects/point-format/copy-records.ts';
 import type { PointVolume } from '../objects/point-format/point.ts';
 import { undoRequest } from './pvc-restore.ts';
 
@@ -38,10 +37,6 @@ export function whyNotPutBack(facts: PutBackFacts): string | undefined {
     ? `${pvc} is ReadWriteOncePod, so the mover cannot mount it beside its Pod. Stop that Pod, and restore again`
     : undefined;
 }
-
-/** The paths that `otherFiles` omits belong to databases, and are never put back. */
-export const sourceOf = ({ snapshot, overlay, otherFiles }: CopySnapshots) =>
-  otherFiles === undefined ? { snapshot, overlay } : { snapshot: otherFiles.snapshot };
 
 /**
  * Another PVC's undo would copy its files into this one, and remove those that share a name with what it had added.

@@ -11,7 +11,6 @@ import {
   pathWithRestic,
   startMover,
 } from '../../../hack/harness/mover-process.ts';
-import { sourceOf } from '../../../src/domain/executions/put-back.ts';
 import { listTree, writeTree } from './tree.ts';
 
 const home = fs.mkdtempSync(join(tmpdir(), 'antipode-put-back-'));
@@ -74,7 +73,7 @@ test('the files beside a database return as they were after its copy, and that i
   const common = { point: 'p', owner: 'u', endedHosts: [], base: snapshot, paths: [], files: {} };
   const added = await start({ ...common, kind: 'BackupOverlay', omitted }).result();
   if (added.kind !== 'BackedUp') throw new Error(JSON.stringify(added));
-  const source = sourceOf({ snapshot, otherFiles: { snapshot: added.snapshot, omitted } });
+  const source = { snapshot, otherFiles: { snapshot: added.snapshot, omitted } };
   shell('rm -r photos');
 
   expect(await start(operationOf('a', '/photos', source)).result()).toEqual(CHANGED);

@@ -28,7 +28,9 @@ export function* putBack(
   const snapshots = sources
     .flatMap(({ repository }) => repository.all('snapshots').map((one) => ({ ...one, repository })))
     .filter((one) =>
-      'undo' in source ? one.replacedBy === source.undo : snapshotsOf(source).includes(one.id),
+      'undo' in source
+        ? one.replacedBy === source.undo
+        : snapshotsOf(source.otherFiles ?? source).includes(one.id),
     )
     .toSorted((a, b) => b.time - a.time);
   if (snapshots.every(({ files }) => filesAt(path, files).size === 0))

@@ -18,9 +18,10 @@ import { podsUsingPvc } from '../../../domain/data/volumes/pvc-users.ts';
 import { holdsBackPods } from '../../../domain/data/workloads/joint-start.ts';
 import { belongsTo } from '../../../domain/executions/fencing/pod-membership.ts';
 import { describeLacking } from '../../../domain/executions/protection/permissions.ts';
-import { mayUndo, sourceOf, whyNotPutBack } from '../../../domain/executions/put-back.ts';
+import { mayUndo, whyNotPutBack } from '../../../domain/executions/put-back.ts';
 import { excludedPathWarnings, restoredPvcKeys } from '../../../domain/executions/pvc-restore.ts';
 import { MOVER_NAMESPACE } from '../../../domain/objects/own-names.ts';
+import { onlySnapshots } from '../../../domain/objects/point-format/copy-records.ts';
 import { conditionOf } from '../../../domain/objects/status.ts';
 import { stepTimeoutOf } from '../../../domain/records/journal/pacing.ts';
 import type { Observation } from '../../../domain/records/journal/reducer.ts';
@@ -289,7 +290,7 @@ async function putBackRequest(
   const { restic } = copy;
   const request = { ...found, region, volumes, restic, scenario: context.identity };
   const operation = { id: idOf(context), path };
-  if (undo === undefined) return { ...request, operation: { ...operation, source: sourceOf(restic) } };
+  if (undo === undefined) return { ...request, operation: { ...operation, source: onlySnapshots(restic) } };
   const object = await deps.objective.get(EXECUTIONS, { namespace, name: undo }, signal);
   const [earlier] = object === undefined ? [] : executionView(object);
   if (earlier === undefined || !mayUndo(spec, objectKey(claim), earlier))

@@ -156,11 +156,11 @@ const backupOverlay = backup
     kind: z.literal('BackupOverlay'),
     /** The snapshot that it completes. */
     base: snapshotId,
-    /** Folders and small files of the volume. */
+    /** Folders and small files of the volume. With `omitted`, those of its databases. */
     paths: z.array(volumePath),
     /** The text of files that exist only in the copy. */
     files: z.record(volumePath, z.string()),
-    /** Instead of those, it has the whole volume without these paths. */
+    /** It has the whole volume without these paths instead. The size and the sample still cover `paths`. */
     omitted: z.array(z.string()).optional(),
   });
 export type OverlayOperation = z.infer<typeof backupOverlay>;
@@ -263,7 +263,7 @@ const putBack = z.object({
   /** Absolute, from the top of the volume. */
   path: z.string(),
   /** An undo names the restore whose replaced files return. */
-  source: z.union([restore.pick({ snapshot: true, overlay: true }), z.object({ undo: z.string() })]),
+  source: z.union([copySnapshots, z.object({ undo: z.string() })]),
   /** The repository that gets the replaced files. */
   keeper: connection,
   /** For an undo: the repositories that got them before a key rotation, by the ID of their session. */
