@@ -11,21 +11,14 @@ import { recordedMoveOf } from '../../domain/executions/fencing/recorded-moves.t
 import { namespaceUidOf, readFence, runsAfter, unfenceRegion } from '../../recovery/fencing/fence.ts';
 import { listMoveRecords, writeMoveRecord } from '../../replication/points/move-records.ts';
 import type { ScenarioIdentity } from '../../replication/scenario.ts';
-import type { Cluster } from '../../system/kube/cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
-import type { Log } from '../../system/runtime/log.ts';
-import type { Store } from '../../system/store/store.ts';
 import type { JournalEntry } from './journal.ts';
 import type { EmergencyDeps } from './run-execution.ts';
 
-interface Places {
+interface Places extends Pick<EmergencyDeps, 'target' | 'store' | 'clock' | 'log'> {
   readonly scenario: ScenarioIdentity;
-  readonly target: Cluster;
-  readonly store: Store;
   readonly isRehearsal: boolean;
   readonly fence: Placement | undefined;
-  readonly clock: Clock;
-  readonly log: Log;
 }
 
 const STORE_TIMEOUT = seconds(5);
