@@ -50,7 +50,7 @@ export async function reconcileFencing(
       : fencingRequestOf(gathered, recorded?.records, inheritsFences(gathered, standing));
   const orderRequest = orderRequestOf(gathered, own, fencing.resultOf(key));
   const orders = standingOrders.start(key, orderRequest);
-  const request = own && { ...own, answer: orders?.result };
+  const request = own && { ...own, answer: orders?.result, unverified: recorded?.unverified };
   const fences = fencing.start(key, request);
   const breach = guardFences(key, gathered, context) ?? selfFencedState(orderRequest, orders);
   const located = withRecordProblem(fencingView(gathered, request, fences, breach), recorded);

@@ -168,6 +168,38 @@ test.each([
   expect([placement, whereabouts.attempted]).toEqual([undefined, expected]);
 });
 
+test.for<[string, string | undefined, boolean, true | undefined]>([
+  ['raises doubt if the target runs its deployment', 'uid', false, true],
+  ['is ignored otherwise', 'other', false, undefined],
+  ['is ignored while the target is unreachable', undefined, false, undefined],
+  ['stays a doubt while the target is unreachable', undefined, true, true],
+])('the unsigned record of a forgotten failback %s', async ([, uid, wasInDoubt, fromStore]) => {
+  const west = memoryCluster('eu-west', { '': ['Pod', 'Namespace'] });
+  west.put(anObject('Namespace', 'shop', { metadata: { uid: uid ?? '' } }), anObject('Pod', 'shop/web'));
+  const failback = { ...moved, epoch: 6, active: moved.left, left: moved.active };
+  const status = {
+    placement: { ...moved, state: 'Whole' as const },
+    ...(wasInDoubt && { attemptedPlacement: { ...failback, fromStore: true as const } }),
+  };
+  const request = fencingRequestOf(aScenarioInputs({ status }), []);
+  assert(request);
+  const place = { cluster: west.cluster, scenario: request.scenario };
+  const observed = { place, fence: undefined, denied: undefined, lacks: [] };
+
+  const { placement, whereabouts } = await locate(
+    {
+      request: { ...request, unverified: recordBy('uid-1', { ...failback, namespaceUid: 'uid' }) },
+      before: undefined,
+      observations: new Map(uid === undefined ? [] : [['eu-west', observed]]),
+      clock: manualClock(),
+    },
+    signal,
+  );
+
+  expect([placement?.epoch, whereabouts.inheritedEpoch]).toEqual([3, undefined]);
+  expect(whereabouts.attempted?.fromStore).toBe(fromStore);
+});
+
 interface Running {
   readonly label?: string;
   readonly annotations?: Record<string, string>;

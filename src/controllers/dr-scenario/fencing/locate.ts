@@ -31,7 +31,11 @@ export async function locate(
   const isKnown =
     (placement ?? request.targetPlacement) || request.activeRegion === request.spec.recovery.region;
   const copy = isKnown ? undefined : context.copy;
-  const attempted = isUnexplained ? ((await attemptInFences(context, placement, signal)) ?? copy) : undefined;
+  const attempted = isUnexplained
+    ? ((await unverifiedAttempt(context, placement, signal)) ??
+      (await attemptInFences(context, placement, signal)) ??
+      copy)
+    : undefined;
   // Only this operator moves the application, unless it was stopped or cut off.
   const wasCertain = before !== undefined && before.whereabouts?.doubt === undefined && observations.size > 0;
   const message = wasCertain ? undefined : whyUncertain(context, placement);
@@ -100,6 +104,25 @@ async function learnFromStore(
     }
   }
   return { placement, inheritedEpoch };
+}
+
+/** A record that may be forged is never adopted, and raises doubt only once its target is seen to run that deployment. */
+async function unverifiedAttempt(
+  context: LocateContext,
+  placement: Placement | undefined,
+  signal: AbortSignal,
+): Promise<Whereabouts['attempted']> {
+  const { request } = context;
+  const current = placement?.active.region ?? request.spec.source.region;
+  for (const { move } of request.unverified ?? []) {
+    if (move === undefined || move.epoch <= (placement?.epoch ?? 0)) continue;
+    const { epoch, startedAt, active, left } = move;
+    if (active.region === current || !isOwnPlacement(request, move)) continue;
+    // A failed read must not end the doubt, or the outdated placement would be enforced.
+    if (epoch === request.targetPlacement?.epoch || (await observeTarget(context, move, signal))?.runsIt)
+      return { epoch, startedAt, active, left, fromStore: true };
+  }
+  return undefined;
 }
 
 async function observeTarget(

@@ -46,6 +46,8 @@ interface RecordedMoves {
   readonly records: readonly MoveRecord[] | undefined;
   /** The keys of the unusable files that may record an unknown move. Undefined until the store has been read. */
   readonly unusable: readonly string[] | undefined;
+  /** The content of those that only lack a valid signature. */
+  readonly unverified?: readonly MoveRecord[];
   /** The last readable content of each file, from which it is repaired. */
   readonly seen: StoredMoves['records'];
   readonly needsRepair: boolean;
@@ -92,7 +94,7 @@ export const createMoveRecorder = (deps: RecorderDeps): BackgroundJobs<MoveRecor
     work: (request, before, signal) => synchronize(request, before, deps, signal),
     isNews: (before, result) =>
       before === undefined ||
-      (['records', 'unusable', 'writeProblem'] as const).some(
+      (['records', 'unusable', 'unverified', 'writeProblem'] as const).some(
         (field) => !isDeepStrictEqual(before[field], result?.[field]),
       ),
     next: (result) => after(result?.refreshAfter ?? RETRY_INTERVAL),
@@ -135,7 +137,7 @@ async function synchronize(
   };
 }
 
-type Files = Pick<RecordedMoves, 'records' | 'unusable' | 'seen' | 'needsRepair'>;
+type Files = Pick<RecordedMoves, 'records' | 'unusable' | 'unverified' | 'seen' | 'needsRepair'>;
 
 const NOT_READ: Files = { records: undefined, unusable: undefined, seen: new Map(), needsRepair: false };
 
@@ -152,6 +154,7 @@ function filesAfter(
   return {
     records: [...seen.values()],
     unusable: unknown.map(([key]) => key),
+    unverified: unknown.flatMap(([, claimed]) => claimed ?? []),
     seen,
     needsRepair: repairable.length > 0,
   };

@@ -61,6 +61,8 @@ export interface FencingRequest {
   readonly point?: string | undefined;
   /** The records in the store that the status does not account for, newest first. Undefined until it has been read. */
   readonly recorded?: readonly MoveRecord[] | undefined;
+  /** Records without a valid signature, for example because a restore of etcd has removed their key. */
+  readonly unverified?: readonly MoveRecord[] | undefined;
   /** A scenario that is older than a move, and does not know it, was restored from a backup or cut off. */
   readonly createdAt?: Instant | undefined;
   readonly inheritedEpoch?: number | undefined;
