@@ -20,10 +20,10 @@ const statuses = [
 const verified = { ...point, verifiedAt: '2026-03-01T12:00:10Z' };
 const claim = { claim: 'PersistentVolumeClaim/shop/db', strategy: 'Exclude', reason: 'no way' };
 const failedRegion = { verdict: 'Failed', failingSince: '2026-03-01T12:00:41Z' };
-const world = (source: object = failedRegion, more: World = {}): World => ({
+const world = (source: object = failedRegion, more: World = {}, gates: object[] = []): World => ({
   objective: [
     scenario({
-      status: { ...status, recoveryPoint: verified, recoveryPoints: [verified], volumes: [claim] },
+      status: { ...status, recoveryPoint: verified, recoveryPoints: [verified], volumes: [claim], gates },
     }),
     { ...region('eu-west'), status: source },
   ],
@@ -142,20 +142,29 @@ describe('antipode failover', () => {
   it('shows the expected data loss, and starts when the name is typed', async () => {
     const { code, stdout, stderr, objective } = await run(
       ['failover', 'shop', '--leave-out', 'Job/shop/a'],
-      world(failedRegion, { answer: 'shop' }),
+      world(failedRegion, { answer: 'shop' }, [{ region: 'eu-west', closable: false }]),
     );
 
     expect(code).toBe(0);
     expect(stderr).toBe('Type shop to fail over: ');
-    expect(stdout.split('\n').slice(0, 6)).toEqual([
+    expect(stdout.split('\n').slice(0, 7)).toEqual([
       'Failover of shop from eu-west to eu-north',
       `  recovery point: ${point.name}`,
       '  data loss: everything in 1 volume (shop/db)',
       '  prediction: uncertain (the preflight checks have not run yet)',
+      '  warning: eu-west may not be fenced',
       '  source: eu-west is down. It will NOT be fenced until Antipode has the permission, so both regions can run the application, and new writes in eu-west are lost (split-brain risk)',
       'Started Failover shop-0301120200 of shop',
     ]);
     expect(objective.created).toMatchObject([{ spec: { kind: 'Failover', leaveOut: ['Job/shop/a'] } }]);
+  });
+
+  it('announces the fence of a source whose permissions were never read', async () => {
+    const unread = world(failedRegion, {}, [{ region: 'eu-west' }]);
+
+    const { stdout } = await run(['failover', 'shop', '--yes', ...ACCEPT_EMPTY], unread);
+
+    expect(stdout).toContain('Otherwise it is fenced as soon as it is reachable, or reads its order');
   });
 
   it('does nothing when anything else is typed, and warns that the source is still serving', async () => {

@@ -141,11 +141,15 @@ export interface FailoverPreview {
    * marked Failed. `Unknown`: it may still serve. `Left`: the application already runs in the recovery region.
    */
   readonly source: 'Serves' | 'Lost' | 'Unknown' | 'Left';
-  /** Set if Antipode has the permission to fence the source region. Otherwise the fence waits for it. */
+  /** Set unless Antipode is known to lack the permission to fence the source region. The fence then waits for it. */
   readonly closes?: true;
   /** Set if the source's fence agent answers through the bucket. */
   readonly selfFences?: true;
 }
+
+/** A failover tries to fence a source whose permissions were never read. */
+export const isFenceDenied = ({ status }: ScenarioFacts['scenario'], source: string): boolean =>
+  status.gates?.find(({ region }) => region === source)?.closable === false;
 
 /** Completes a sentence about a source whose API server does not answer. */
 export const describeSelfFencing = (selfFences: boolean | undefined): string =>
@@ -159,7 +163,7 @@ export function previewFailover(facts: ScenarioFacts, recoveryPoint: string): Fa
   const { from, to } = directionOf(scenario);
   const request = { kind: 'Failover', from, recoveryPoint } as const;
   const choice = pointFor(visibleFacts(facts, request));
-  const closes = conditionOf(facts, 'Closable')?.status === 'True';
+  const closes = !isFenceDenied(scenario, from);
   const selfFences = closes && agentAnswers(facts.active?.status);
   const common = {
     from,

@@ -46,10 +46,10 @@ it('counts neither a scenario without a point, nor its dependent, nor a suspende
 });
 
 it('names the selected scenarios for which the old region will not be fenced', () => {
-  const conditions = [
-    { type: 'Closable', status: 'True', reason: 'MayFence', message: '', lastTransitionTime: ago(60) },
-  ] as const;
-  const scenarios = [app('shop', [], {}, { conditions: [...conditions] }), app('wiki')];
+  const scenarios = [
+    app('shop', [], {}, { gates: [{ region: 'west' }, { region: 'north', closable: false }] }),
+    app('wiki', [], {}, { gates: [{ region: 'west', closable: false }] }),
+  ];
   const consequence = (only: string[]) =>
     groupConsequence(
       { kind: 'Failover', namespace: 'dr', group: { region: 'west', only }, recoveryPoint: 'latest' },

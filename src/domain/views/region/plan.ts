@@ -44,6 +44,7 @@ import {
 import {
   describeSelfFencing,
   gapWarnings,
+  isFenceDenied,
   liveCopyWarnings,
   OF_NEWEST_POINT,
   previewFailover,
@@ -303,7 +304,7 @@ export function groupConsequence(request: GroupRequest, { regions, scenarios, no
   const source = regions.find(({ name }) => name === region);
   const state = isDown(source, now) ? `${region} is down` : `${region} may still be serving`;
   const unfenceable = selectOwners(request, scenarios)
-    .owners.filter(({ status }) => findCondition(status.conditions, 'Closable')?.status !== 'True')
+    .owners.filter((scenario) => isFenceDenied(scenario, region))
     .map(scenarioKeyOf);
   return unfenceable.length === 0
     ? `${state}. If it answers, each application is fenced and captured first. Otherwise ${describeSelfFencing(agentAnswers(source?.status))}`
