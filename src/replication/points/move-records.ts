@@ -12,7 +12,7 @@ import { RECORDS } from './records.ts';
 
 export type RecordWriter = 'operator' | 'recover';
 
-const moveKey = (scenario: ScenarioIdentity, writer: RecordWriter): string =>
+export const moveKey = (scenario: ScenarioIdentity, writer: RecordWriter): string =>
   `${recordPrefix(RECORDS.move, scenario)}${scenario.uid}-${writer}.json`;
 
 export interface StoredMoves {

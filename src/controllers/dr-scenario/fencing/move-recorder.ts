@@ -13,6 +13,7 @@ import { mayReplaceRecord, recordOfScenario } from '../../../domain/executions/f
 import { FENCE_READ_TIMEOUT, namespaceUidOf } from '../../../recovery/fencing/fence.ts';
 import {
   listMoveRecords,
+  moveKey,
   readMoveRecord,
   repairMoveRecords,
   type StoredMoves,
@@ -170,6 +171,9 @@ async function save(
   const { scenario, move } = wanted;
   const stored = await readMoveRecord(store, scenario, 'operator', signal);
   if (!mayReplaceRecord(stored, wanted)) return;
+  // An unsigned record may be the only trace of a later move.
+  const { unusable } = stored ? {} : await listMoveRecords(store, scenario, signal);
+  if ((unusable?.get(moveKey(scenario, 'operator'))?.move?.epoch ?? 0) > wanted.epoch) return;
   const known = stored?.move?.epoch === move?.epoch ? stored?.move?.namespaceUid : undefined;
   const identified = move && {
     ...move,
