@@ -80,6 +80,7 @@ interface LastRun {
   readonly request: FencingRequest;
   readonly access: string;
   readonly at: Tick;
+  readonly copyCheckedAt: Tick;
   readonly resumed: Resumption | undefined;
 }
 
@@ -90,6 +91,8 @@ const RETRY_DELAY = seconds(5);
 const IDLE_INTERVAL = seconds(20);
 /** Confirming the fences of a moved application takes a dozen requests, so many of them do it less often. */
 const FENCED_INTERVAL = { forEach: millis(600), longest: minutes(2) };
+/** Each check for a second copy lists Pods, so all scenarios together make about three a second. */
+const COPY_INTERVAL = { forEach: millis(300), longest: minutes(10) };
 const UNLIMITED: SlotRequest = { key: '', limit: Number.POSITIVE_INFINITY };
 /** Longer than reading the fences takes. The rest of a run can take much longer, and must not delay a failover. */
 const START_TIMEOUT = seconds(10);
@@ -104,21 +107,19 @@ function unreachableRegion(result: FencingResult | undefined): string | undefine
   )?.region;
 }
 
+const isBehind = ({ whereabouts, placement, others }: Partial<FencingResult> = {}): boolean =>
+  (whereabouts?.doubt ?? placement?.dnsOutdated ?? others?.obstacle ?? others?.problem) !== undefined;
+
 function intervalAfter(result: FencingResult | undefined, scenarios: number, moved: number): Millis {
   if (result?.others?.isPending === true) return TRANSITION_INTERVAL;
   const isFencingEarlier = result?.fences.some(
     ({ region, state: fence }) => fence === 'Closing' && region !== result.placement?.left?.region,
   );
-  const isBehind =
-    (result?.whereabouts?.doubt ??
-      result?.placement?.dnsOutdated ??
-      result?.others?.obstacle ??
-      result?.others?.problem) !== undefined;
   const fenced = result?.state?.kind === 'Fenced' ? scaled(FENCED_INTERVAL, moved) : 0;
   const idle = millis(
     Math.max(IDLE_INTERVAL, result?.placement === undefined ? routineInterval(scenarios) : fenced),
   );
-  if (!isChanging(result?.state) && isFencingEarlier !== true) return isBehind ? RETRY_DELAY : idle;
+  if (!isChanging(result?.state) && isFencingEarlier !== true) return isBehind(result) ? RETRY_DELAY : idle;
   return result?.hasFailed === true && result.placement?.closedAt !== undefined
     ? RETRY_DELAY
     : TRANSITION_INTERVAL;
@@ -204,10 +205,14 @@ export function createFenceReconciler(jobDeps: FenceReconcilerDeps) {
       changed.delete(name);
       const deps = hasNeverMoved(request, before) ? indexed(wasChecked) : direct;
       const returned = poller.returnSignal(name);
-      const result = await reconcileFences(request, before, { ...deps, returned }, signal);
+      const isRoutine = wasChecked && hasNeverMoved(request, before) && !isBehind(before);
+      const copyAge = between(last?.copyCheckedAt ?? at, at);
+      const skipsCopyCheck = isRoutine && copyAge < scaled(COPY_INTERVAL, lastRuns.size);
+      const result = await reconcileFences(request, before, { ...deps, returned, skipsCopyCheck }, signal);
       const resumed = await resumeInManagementClusters(request, result, last?.resumed, deps, signal);
       signal.throwIfAborted();
-      lastRuns.set(name, { request, access, at, resumed });
+      const copyCheckedAt = last && skipsCopyCheck ? last.copyCheckedAt : at;
+      lastRuns.set(name, { request, access, at, copyCheckedAt, resumed });
       if (result.placement !== undefined) moved.add(name);
       poller.waitFor(name, unreachableRegion(result));
       watchFences(request, result);

@@ -12,7 +12,7 @@ import type { Placement } from '../../../api/v1alpha1/placement.ts';
 import { uniqueBy } from '../../../domain/base/alike.ts';
 import { isOpenIn, mayReplace, sidesOf } from '../../../domain/executions/fencing/epochs.ts';
 import { newestOf } from '../../../domain/executions/fencing/placement.ts';
-import { moveBehind, restorerOf } from '../../../domain/executions/fencing/recorded-moves.ts';
+import { judgeOrphans, moveBehind, restorerOf } from '../../../domain/executions/fencing/recorded-moves.ts';
 import { inheritedPlacement, obstacleOf, sideIn } from '../../../domain/executions/ownership/fences.ts';
 import { nameFor } from '../../../domain/executions/ownership/owners.ts';
 import type { NotOwner } from '../../../domain/records/scenario/ownership-states.ts';
@@ -30,7 +30,9 @@ import { inheritSuspensions } from '../../../recovery/gitops/suspend.ts';
 import { ownerChainOf } from '../../../replication/restore/decide-in-target.ts';
 import { sharedClient } from '../../../system/kube/confined-cluster.ts';
 import { keyText } from '../../../system/kube/controller/reconciler.ts';
+import { MAX_PARALLEL_REQUESTS, unlessForbidden } from '../../../system/kube/requests.ts';
 import { outcomeOf } from '../../../system/request-outcome.ts';
+import { inParallel } from '../../../system/runtime/parallel.ts';
 import { type FenceHolder, hasReleasedFences } from '../../scenario-owners.ts';
 import { withSpared } from '../../shared-controllers.ts';
 import { type FencingContext, isOwnPlacement, type ObservedFence, observedIn } from './read-fences.ts';
@@ -71,38 +73,44 @@ export async function inheritFences(run: Run, signal: AbortSignal): Promise<Othe
   const obstacles = remaining.flatMap((fence) => describeObstacle(fence, run, problem) ?? []);
   const obstacle = obstacles.find(({ state }) => state === 'RunsElsewhere') ?? obstacles[0];
   if (isPending || (obstacle ?? problem) !== undefined) return { obstacle, isPending, problem };
-  const copy = await outcomeOf(findCopy(run, signal), signal);
-  if (copy.kind === 'done') return { problem, copy: copy.value };
-  deps.log.warn({ scenario, problem: copy.error.message }, 'cannot check for a second copy');
-  return undefined;
+  if (deps.skipsCopyCheck === true && before?.others?.isPending !== true) return before?.others;
+  const found = await outcomeOf(findCopy(run, signal), signal);
+  if (found.kind === 'done') return { problem, ...found.value };
+  deps.log.warn({ scenario, problem: found.error.message }, 'cannot check for a second copy');
+  // The last result stands. Without one, a check that could not run is not a pass.
+  if (before && before.whereabouts?.doubt === undefined) return { problem, copy: before.others?.copy };
+  const uncertainty = `${request.spec.recovery.region} cannot be checked for a second copy of the application: ${found.error.message}`;
+  return { problem, uncertainty };
 }
 
 /**
  * A move without a fence or a usable record shows only in the workloads that it has restored. Those of a deleted scenario
  * are inherited once an administrator has chosen a region, or they would not be replicated back. @throws KubeError
  */
-async function findCopy(run: Run, signal: AbortSignal): Promise<OtherFences['copy']> {
+async function findCopy(run: Run, signal: AbortSignal): Promise<Omit<OtherFences, 'problem'>> {
   const { request, observations, deps } = run;
   const [own, sides] = [scenarioLabel(request.scenario), sidesOf(request.spec)];
   const { place } = observations.get(request.spec.recovery.region) ?? {};
   const { execution, closedAt, reversed } = ownPlacement(run) ?? {};
-  if (place === undefined || (execution ?? closedAt ?? reversed) !== undefined) return undefined;
-  const pods = uniqueBy(
-    await livePods(place.cluster, sides[1], signal),
-    (pod) => mainOwnerOf(pod)?.uid ?? pod,
-  );
-  const chains = await Promise.all(
-    pods.map(async (pod) => [pod, ...(await ownerChainOf(place.cluster, pod, signal))]),
+  if (place === undefined || (execution ?? closedAt ?? reversed) !== undefined) return {};
+  // Antipode cannot have restored what it may not read.
+  const live = await unlessForbidden(livePods(place.cluster, sides[1], signal), []);
+  const staying = live.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
+  const pods = uniqueBy(staying, (pod) => mainOwnerOf(pod)?.uid ?? pod);
+  const chains = await inParallel(pods, MAX_PARALLEL_REQUESTS, async (pod) =>
+    [pod].concat(await unlessForbidden(ownerChainOf(place.cluster, pod, signal), [])),
   );
   const byRestorer = Map.groupBy(chains, (chain) => chain.map(restorerOf).find(Boolean) ?? '');
-  // An add-on, which another application's move has restored, may run in both regions.
-  const mayInherit = request.inheritsFences && (request.role === 'Application' || request.requestedRegion);
+  const verdict = request.requestedRegion ? 'copy' : judgeOrphans(request.spec, request.role);
+  const mayInherit = request.inheritsFences && verdict !== 'add-on';
   const orphans = [...byRestorer.keys()].filter((label) => label && mayInherit && !deps.holderOf(label));
   // The recovery region comes last, because only its labels lead to the others.
   for (const one of sides.filter(({ region }) => request.requestedRegion && observations.has(region)))
     for (const label of orphans) await inheritObjects(observedIn(run, one.region).place, label, one, signal);
+  const uncertainty = `${sides[1].region} runs workloads that a deleted scenario has restored, and the preflight checks have yet to show whether they are a second copy. See the Feasible condition`;
+  if (verdict === 'unknown' && orphans.length > 0 && !byRestorer.has(own)) return { uncertainty };
   const objects = [own, ...orphans].flatMap((label) => byRestorer.get(label) ?? []).flat();
-  return moveBehind(objects, request.spec, request.inheritedEpoch);
+  return { copy: moveBehind(objects, request.spec, request.inheritedEpoch) };
 }
 
 /** @returns the newest first. @throws KubeError, DeadlineExceededError */

@@ -4,25 +4,28 @@ import {
   side,
   viewAfterFencing,
 } from '../../../../test/support/dr-scenario/fenced-regions.ts';
-import { aScenarioInputs } from '../../../../test/support/dr-scenario/inputs.ts';
+import { aScenarioInputs, shopSpec } from '../../../../test/support/dr-scenario/inputs.ts';
 import { recordingLog } from '../../../../test/support/kube/recording-log.ts';
 import { manualClock } from '../../../../test/support/manual-clock.ts';
 import { memoryCluster } from '../../../../test/support/memory-cluster.ts';
 import { reversedStatus } from '../../../../test/support/moves.ts';
 import { anObject, controlledBy } from '../../../../test/support/objects.ts';
 import type { MoveRecord, RecordedMove } from '../../../api/move-record.ts';
+import type { KubeObject } from '../../../api/object.ts';
 import { SCENARIO_LABEL, SOURCE_UID_ANNOTATION, scenarioOf } from '../../../api/ownership.ts';
+import { drScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { FENCE_EXEMPT_LABEL } from '../../../api/v1alpha1/dr-scenario-replicators.ts';
 import { STANDBY_ANNOTATION } from '../../../domain/data/standby/annotation.ts';
 import { readFence } from '../../../recovery/fencing/fence.ts';
 import { fenceBinding, fencePolicy } from '../../../recovery/fencing/policy.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
+import { KubeError } from '../../../system/kube/errors.ts';
 import { createSlots } from '../../../system/runtime/slots.ts';
 import { platformReads } from '../../shared-controllers.ts';
 import { inheritFences } from './inherit-fences.ts';
 import { locate } from './locate.ts';
 import type { FencingDeps } from './read-fences.ts';
-import { type FencingRequest, fencingRequestOf } from './request.ts';
+import { type FencingRequest, type FencingResult, fencingRequestOf } from './request.ts';
 
 const moved = {
   epoch: 3,
@@ -204,8 +207,21 @@ interface Running {
   readonly label?: string;
   readonly annotations?: Record<string, string>;
   readonly podLabels?: Record<string, string>;
+  readonly isTerminating?: boolean;
+  readonly neighbours?: readonly KubeObject[];
   readonly request?: Partial<FencingRequest>;
+  readonly reads?: Partial<Cluster>;
+  readonly before?: FencingResult;
+  readonly deps?: Partial<FencingDeps>;
 }
+
+const service = { namespace: 'shop', name: 'web' };
+const withRecord = drScenarioSpec.parse({
+  ...shopSpec,
+  dns: { records: [{ hostname: 'shop.example.com', source: { service }, recovery: { service } }] },
+});
+const failing = (code: 'Forbidden' | 'Unavailable') => () =>
+  Promise.reject(new KubeError(code, 'no answer', { cluster: 'eu-north' }));
 
 /** The recovery region runs a StatefulSet, and has no fence. The store has no usable record. */
 async function locateBeside({
@@ -219,20 +235,27 @@ async function locateBeside({
   const set = anObject('StatefulSet', 'shop/web', {
     metadata: { uid: 'set', creationTimestamp: startedAt, labels, annotations },
   });
-  north.put(set, anObject('Pod', 'shop/web-0', { metadata: { ...controlledBy(set), labels: podLabels } }));
+  const deletion = given.isTerminating === true && { deletionTimestamp: startedAt, finalizers: ['kubelet'] };
+  const metadata = { ...controlledBy(set), labels: podLabels, ...deletion };
+  north.put(set, anObject('Pod', 'shop/web-0', { metadata }), ...(given.neighbours ?? []));
   const base = fencingRequestOf(aScenarioInputs(), [], true);
   assert(base);
   const request: FencingRequest = { ...base, role: 'Application', ...given.request };
-  const place = { cluster: north.cluster, scenario: request.scenario };
+  const place = { cluster: { ...north.cluster, ...given.reads }, scenario: request.scenario };
   const observations = new Map([['eu-north', { place, fence: undefined, denied: undefined, lacks: [] }]]);
-  const context = { request, before: undefined, observations };
-  const others = await inheritFences({ ...context, deps: depsFor(north.cluster) }, signal);
-  const located = await locate({ ...context, clock: manualClock(), copy: others?.copy }, signal);
-  return { ...located, owners: north.all({ group: 'apps', kind: 'StatefulSet' }).map(scenarioOf) };
+  const context = { request, before: given.before, observations };
+  const deps = { ...depsFor(north.cluster), ...given.deps };
+  const others = await inheritFences({ ...context, deps }, signal);
+  const located = await locate({ ...context, clock: manualClock(), others }, signal);
+  return { ...located, others, owners: north.all({ group: 'apps', kind: 'StatefulSet' }).map(scenarioOf) };
 }
 
 test.for<[string, Running]>([
   ['a deleted scenario with another name has restored', { label: 'team.shop' }],
+  [
+    'a deleted scenario has restored, before a first capture can switch DNS',
+    { label: 'team.shop', request: { role: undefined, spec: withRecord } },
+  ],
   [
     'the scenario has restored, even before its first capture',
     { label: 'dr.shop', request: { role: undefined } },
@@ -259,11 +282,57 @@ test.for<[string, Running]>([
   ['what a replicator has created', { label: 'dr.shop', annotations: {} }],
   ['a replica that is exempt from fences', { label: 'dr.shop', podLabels: { [FENCE_EXEMPT_LABEL]: 'true' } }],
   ['an add-on that came with another application', { label: 'team.shop', request: { role: 'Portable' } }],
-  ['what may yet turn out to be an add-on', { label: 'team.shop', request: { role: undefined } }],
+  ['a Pod that is terminating', { label: 'team.shop', isTerminating: true }],
+  ['a Pod whose owner may not be read', { reads: { get: failing('Forbidden') } }],
+  ['a namespace whose Pods may not be listed', { reads: { list: failing('Forbidden') } }],
   ['the neighbour of a scenario with a selector', { label: 'team.shop', request: { inheritsFences: false } }],
   ['a move that an early release recorded', { label: 'dr.shop', request: { activeRegion: 'eu-north' } }],
 ])('%s is no second copy', async ([, running]) => {
-  expect((await locateBeside(running)).whereabouts.attempted).toBeUndefined();
+  const { whereabouts, others } = await locateBeside(running);
+
+  expect([whereabouts.attempted, others?.uncertainty]).toEqual([undefined, undefined]);
+});
+
+test('an owner that may not be read hides no other workload', async () => {
+  const metadata = {
+    creationTimestamp: startedAt,
+    labels: { [SCENARIO_LABEL]: 'dr.shop' },
+    annotations: { [SOURCE_UID_ANNOTATION]: 'in-west' },
+  };
+  const neighbours = [anObject('Pod', 'shop/worker', { metadata })];
+
+  const { whereabouts } = await locateBeside({ neighbours, reads: { get: failing('Forbidden') } });
+
+  expect(whereabouts.attempted?.active.members).toEqual(['Pod/shop/worker']);
+});
+
+const checked: FencingResult = { placement: undefined, state: undefined, fences: [], denials: [] };
+const unavailable = { list: failing('Unavailable') };
+
+test.for<[string, Running, string]>([
+  [
+    'the preflight checks may yet find an add-on',
+    { label: 'team.shop', request: { role: undefined }, before: checked },
+    'preflight checks',
+  ],
+  ['the first check for a second copy fails', { reads: unavailable }, 'cannot be checked'],
+])('the active region is uncertain while %s', async ([, running, why]) => {
+  const { whereabouts } = await locateBeside(running);
+
+  expect(whereabouts.attempted).toBeUndefined();
+  expect(whereabouts.doubt).toEqual({ message: expect.stringContaining(why), isRecorded: false });
+});
+
+test.for<[string, Running]>([
+  ['fails', { reads: unavailable }],
+  ['is not due', { deps: { skipsCopyCheck: true } }],
+])('a later check for a second copy that %s keeps the last result', async ([, running]) => {
+  const [clean, found] = [await locateBeside({}), await locateBeside({ label: 'dr.shop' })];
+
+  const stillClean = await locateBeside({ ...running, label: 'dr.shop', before: { ...checked, ...clean } });
+  const stillFound = await locateBeside({ ...running, before: { ...checked, ...found } });
+
+  expect([stillClean.whereabouts, stillFound.whereabouts]).toEqual([clean.whereabouts, found.whereabouts]);
 });
 
 test("a deleted scenario's workloads are inherited once an administrator has chosen a region", async () => {

@@ -17,7 +17,7 @@ type Learned = Pick<Whereabouts, 'attempted' | 'inheritedEpoch'> & {
 };
 
 export async function locate(
-  context: LocateContext & Pick<OtherFences, 'copy'>,
+  context: LocateContext & { readonly others?: OtherFences | undefined },
   signal: AbortSignal,
 ): Promise<{ readonly placement: Placement | undefined; readonly whereabouts: Whereabouts }> {
   const { request, before, observations, clock } = context;
@@ -30,15 +30,11 @@ export async function locate(
   const isUnexplained = request.recorded !== undefined && (learned.attempted ?? hasUnchecked) === undefined;
   const isKnown =
     (placement ?? request.targetPlacement) || request.activeRegion === request.spec.recovery.region;
-  const copy = isKnown ? undefined : context.copy;
-  const attempted = isUnexplained
-    ? ((await unverifiedAttempt(context, placement, signal)) ??
-      (await attemptInFences(context, placement, signal)) ??
-      copy)
-    : undefined;
+  const { copy, uncertainty } = (isKnown ? undefined : context.others) ?? {};
+  const attempted = isUnexplained ? ((await attemptInFences(context, placement, signal)) ?? copy) : undefined;
   // Only this operator moves the application, unless it was stopped or cut off.
   const wasCertain = before !== undefined && before.whereabouts?.doubt === undefined && observations.size > 0;
-  const message = wasCertain ? undefined : whyUncertain(context, placement);
+  const message = (wasCertain ? undefined : whyUncertain(context, placement)) ?? uncertainty;
   const doubt = message === undefined ? undefined : { message, isRecorded: hasUnchecked === true };
   const known = newestOf([before?.placement, request.placement]);
   const isMissed =
@@ -73,7 +69,7 @@ async function learnFromStore(
   signal: AbortSignal,
 ): Promise<Learned> {
   const { request } = context;
-  const { scenario, spec, recorded = [] } = request;
+  const { scenario, spec, recorded = [], unverified = [] } = request;
   const active = placement?.active.region ?? spec.source.region;
   const isNewer = ({ epoch }: { readonly epoch: number }): boolean => epoch > (placement?.epoch ?? 0);
   let inheritedEpoch: number | undefined;
@@ -103,26 +99,16 @@ async function learnFromStore(
         break;
     }
   }
-  return { placement, inheritedEpoch };
-}
-
-/** A record that may be forged is never adopted, and raises doubt only once its target is seen to run that deployment. */
-async function unverifiedAttempt(
-  context: LocateContext,
-  placement: Placement | undefined,
-  signal: AbortSignal,
-): Promise<Whereabouts['attempted']> {
-  const { request } = context;
-  const current = placement?.active.region ?? request.spec.source.region;
-  for (const { move } of request.unverified ?? []) {
-    if (move === undefined || move.epoch <= (placement?.epoch ?? 0)) continue;
-    const { epoch, startedAt, active, left } = move;
-    if (active.region === current || !isOwnPlacement(request, move)) continue;
+  // A record that may be forged is never adopted, and raises doubt only once its target is seen to run that deployment.
+  for (const move of unverified.flatMap((record) => record.move ?? []).filter(isNewer)) {
+    if (move.active.region === active || !isOwnPlacement(request, move)) continue;
+    const { epoch, startedAt, left } = move;
+    const attempted = { epoch, startedAt, active: move.active, left, fromStore: true } as const;
     // A failed read must not end the doubt, or the outdated placement would be enforced.
     if (epoch === request.targetPlacement?.epoch || (await observeTarget(context, move, signal))?.runsIt)
-      return { epoch, startedAt, active, left, fromStore: true };
+      return { placement, attempted, inheritedEpoch };
   }
-  return undefined;
+  return { placement, inheritedEpoch };
 }
 
 async function observeTarget(

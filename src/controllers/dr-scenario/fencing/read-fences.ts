@@ -30,6 +30,8 @@ export interface FencingDeps
     signal: AbortSignal,
   ) => Promise<ReadonlySet<string>>;
   readonly holderOf: ScenarioOwners['holderOf'];
+  /** Whether the last check for a second copy is recent enough. */
+  readonly skipsCopyCheck?: boolean;
   /** Aborts when the previous region is reachable again. */
   readonly returned: AbortSignal | undefined;
   /** Whether the scenario's group, or failovers without one, are still starting other applications. */

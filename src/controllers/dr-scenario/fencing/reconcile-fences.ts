@@ -76,7 +76,7 @@ async function observe(start: Omit<FencingContext, 'observations'>, signal: Abor
   const { request, before, deps } = start;
   const observations = new Map(await readFences(request, deps, signal));
   const others = await inheritFences({ ...start, observations }, signal);
-  const context = { request, before, observations, clock: deps.clock, copy: others?.copy };
+  const context = { request, before, observations, clock: deps.clock, others };
   const { placement, whereabouts } = await locate(context, signal);
   const isUnchecked = request.point !== undefined && request.role === undefined;
   return {
@@ -86,7 +86,8 @@ async function observe(start: Omit<FencingContext, 'observations'>, signal: Abor
     whereabouts,
     placement: placement && withoutRetired(placement, request.spec.failover.retiredRegions),
     uncheckedSince: isUnchecked ? (before?.uncheckedSince ?? deps.clock.tick()) : undefined,
-    hasUnfinishedFailover: whereabouts.attempted !== undefined,
+    hasUnfinishedFailover:
+      (whereabouts.attempted ?? (placement ? undefined : others?.uncertainty)) !== undefined,
     hasOtherFences: (others?.obstacle ?? others?.problem) !== undefined,
     awakeEpoch: before?.isAwake === true ? before.placement?.epoch : undefined,
     failed: request.regions.flatMap(({ region, verdict }) => (verdict === 'Failed' ? [region] : [])),

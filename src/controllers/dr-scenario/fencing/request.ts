@@ -4,7 +4,6 @@ import type { OrderResult } from '../../../api/fence-agent.ts';
 import type { MoveRecord } from '../../../api/move-record.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { DivergenceStatus, FenceStatus } from '../../../api/v1alpha1/dr-scenario-fencing.ts';
-import type { PlatformStatus } from '../../../api/v1alpha1/dr-scenario-region.ts';
 import { type UncopiedData } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import {
   type AttemptedPlacement,
@@ -15,7 +14,7 @@ import { fromRfc3339, type Instant, type Tick } from '../../../domain/base/time.
 import { STARTS_IN_RECOVERY_LABEL, sidesOf } from '../../../domain/executions/fencing/epochs.ts';
 import { intendedPlacement, newestOf, placementAfter } from '../../../domain/executions/fencing/placement.ts';
 import { needsMembers } from '../../../domain/executions/fencing/pod-membership.ts';
-import { type Doubt, knownEpoch } from '../../../domain/executions/fencing/recorded-moves.ts';
+import { type Doubt, knownEpoch, type Role } from '../../../domain/executions/fencing/recorded-moves.ts';
 import { needsStandbyFence } from '../../../domain/executions/fencing/standby-fence.ts';
 import type { FencingState } from '../../../domain/executions/fencing/state.ts';
 import { asPlacement } from '../../../domain/executions/fencing/unfenced-regions.ts';
@@ -56,7 +55,7 @@ export interface FencingRequest {
   /** The executions that the status lists as having moved the application. */
   readonly movedBy?: readonly string[] | undefined;
   /** What the preflight checks have found it to be. Undefined until they have run. */
-  readonly role?: PlatformStatus['addOn'] | 'Application';
+  readonly role?: Role | undefined;
   /** The newest recovery point of the active region. Set only if a fence needs its list of objects. */
   readonly point?: string | undefined;
   /** The records in the store that the status does not account for, newest first. Undefined until it has been read. */
@@ -80,6 +79,8 @@ export interface OtherFences {
   readonly problem: string | undefined;
   /** The move that the restored workloads in the recovery region suggest. */
   readonly copy?: AttemptedPlacement | undefined;
+  /** Why such a move can be neither seen nor ruled out yet. */
+  readonly uncertainty?: string | undefined;
 }
 
 export interface Whereabouts {

@@ -43,7 +43,7 @@ export interface FencingRun extends Omit<FencingFacts, 'placement'> {
     readonly answer?: OrderResult | undefined;
   };
   readonly placement: Placement | undefined;
-  /** A fence or the store shows a later failover that is not known to have completed. */
+  /** A fence, the store or restored workloads suggest a later failover that is not known to have completed. */
   readonly hasUnfinishedFailover: boolean;
   /** The fence of another scenario is an obstacle, or could not be read or inherited. */
   readonly hasOtherFences: boolean;

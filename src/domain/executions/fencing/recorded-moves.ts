@@ -7,6 +7,7 @@ import type { MoveRecord, RecordedMove } from '../../../api/move-record.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { SOURCE_UID_ANNOTATION, scenarioOf } from '../../../api/ownership.ts';
 import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
+import type { PlatformStatus } from '../../../api/v1alpha1/dr-scenario-region.ts';
 import type { Placement } from '../../../api/v1alpha1/placement.ts';
 import { isStandby } from '../../data/standby/annotation.ts';
 import { hasEnded } from '../../records/journal/ended.ts';
@@ -81,6 +82,15 @@ export function judgeMove(
 /** The label of the scenario whose move has restored the object. A warm standby or a replicator is no sign of a move. */
 export const restorerOf = (object: KubeObject): string | undefined =>
   object.metadata.annotations?.[SOURCE_UID_ANNOTATION] && !isStandby(object) ? scenarioOf(object) : undefined;
+
+/** Whether the workloads that a deleted scenario has restored are a second copy. An add-on may run in both regions. */
+export function judgeOrphans({ dns }: DRScenarioSpec, role: Role | undefined): 'copy' | 'add-on' | 'unknown' {
+  // The preflight checks need a capture, and a first capture would switch DNS records to the source.
+  if (role === undefined) return dns.records.length > 0 ? 'copy' : 'unknown';
+  return role === 'Application' ? 'copy' : 'add-on';
+}
+
+export type Role = NonNullable<PlatformStatus['addOn']> | 'Application';
 
 /** The move that has left these Pods and their owners in the recovery region. Like a record, it is a reason for doubt. */
 export function moveBehind(objects: readonly KubeObject[], spec: DRScenarioSpec, after: number | undefined) {
