@@ -17,6 +17,16 @@ export const SAFEGUARDS: Record<string, Safeguard> = {
       },
     ],
   },
+  'second-round': {
+    description: 'Giving a fence agent its time again when a new challenge has voided its order',
+    edits: [
+      {
+        file: 'src/controllers/dr-execution/steps/self-fence.ts',
+        from: 'waited < MAX_AGENT_SILENCE',
+        to: 'age < MAX_AGENT_SILENCE',
+      },
+    ],
+  },
   'late-writes': {
     description: 'Counting the writes of a source that seemed lost until it has fenced itself',
     edits: [
