@@ -6,6 +6,7 @@
 import { type Fields, fieldsAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { FIELD_MANAGER } from '../../api/ownership.ts';
+import { alike } from '../../domain/base/alike.ts';
 import { fromRfc3339, instant, seconds, toRfc3339 } from '../../domain/base/time.ts';
 import { isUserManager } from '../../domain/graph/gitops/field-managers.ts';
 import { type ManagedFieldsEntry, managedFieldsEntries } from './managed-fields.ts';
@@ -141,13 +142,7 @@ const idOf = ({ manager, operation, apiVersion, subresource }: ManagedFieldsEntr
 
 /** A joined entry keeps the time of the first, so fields that were written in this cluster never count as transferred. */
 function merged(entries: readonly ManagedFieldsEntry[]): readonly ManagedFieldsEntry[] {
-  const byId = new Map<string, ManagedFieldsEntry>();
-  for (const entry of entries) {
-    const before = byId.get(idOf(entry));
-    const fieldsV1 = unionFields(before?.fieldsV1 ?? {}, entry.fieldsV1);
-    byId.set(idOf(entry), { ...(before ?? entry), fieldsV1 });
-  }
-  return [...byId.values()];
+  return alike(entries, (entry) => [idOf(entry)]).map((same) => ({ ...same[0], fieldsV1: union(same) }));
 }
 
 /** Returns the field set of Antipode's own labels and annotations. */
