@@ -3,6 +3,7 @@
 import { fieldsAt, pick, textAt } from '../../api/fields.ts';
 import { type KubeObject, refKey } from '../../api/object.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
+import { memoize } from '../../domain/base/memoize.ts';
 import { compareText } from '../../domain/base/sorting.ts';
 import { type Clock, type Instant, toRfc3339 } from '../../domain/base/time.ts';
 import { identityOf } from '../../domain/data/operators/status-identity.ts';
@@ -232,13 +233,10 @@ function finishedJobsOf(
 
 const BYTES_BETWEEN_PAUSES = 4 * 1024 * 1024;
 
-const knownBytes = new WeakMap<KubeObject, number>();
-
 /** The size of an object's file in the archive. */
-function archivedBytes(object: KubeObject): number {
-  const measure = () => Buffer.byteLength(JSON.stringify(withExpandedManagedFields(object)));
-  return knownBytes.getOrInsertComputed(object, measure);
-}
+const archivedBytes = memoize((object: KubeObject): number =>
+  Buffer.byteLength(JSON.stringify(withExpandedManagedFields(object))),
+);
 
 /** Fills the caches of `objectDigest` and {@link archivedBytes}. @throws the signal's reason */
 export async function measureObjects(
