@@ -182,11 +182,7 @@ function danglingEdge({ optional: _optional, to, ...evidence }: DependencyDetail
 export function orderOf(graph: Graph): Pick<PointManifest, 'units' | 'edges' | 'longestPath'> {
   return {
     units: graph.units.map(({ id, objects }) => ({ id, objects: [...objects] })),
-    edges: graph.edges.map(({ from, to, because }) => ({
-      from,
-      to,
-      because: because.map((edge) => ({ ...edge })),
-    })),
+    edges: graph.edges.map(({ from, to, because }) => ({ from, to, because: [...because] })),
     longestPath: [...graph.longestPath],
   };
 }
