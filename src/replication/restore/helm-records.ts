@@ -46,9 +46,8 @@ export async function restoreHelmRecord(
   signal: AbortSignal,
 ): Promise<ApplyOutcome> {
   const { key, captured } = desired;
-  const known = histories.get(replay) ?? new Map<string | undefined, Promise<History>>();
-  const reading = known.get(historyOf(key)) ?? readHistory(replay, desired, signal);
-  histories.set(replay, known.set(historyOf(key), reading));
+  const known = histories.getOrInsert(replay, new Map());
+  const reading = known.getOrInsertComputed(historyOf(key), () => readHistory(replay, desired, signal));
   const { live, incoming, kept } = await reading;
   const isNewest = newestRecord(incoming)?.metadata.name === captured.metadata.name;
   if (kept !== undefined) return { kind: 'applied', object: captured, ...(isNewest && kept) };
