@@ -51,7 +51,6 @@ export function writePrerequisites(
   const crds = crdKeysByKind(keys, point);
   /** Per unit, what the next active object must wait for: the last active object and everything after it. */
   const pendingByUnit = new Map<string, string[]>();
-  const earlier = new Set<string>();
   const waits = new Map<string, readonly string[]>();
   for (const key of keys) {
     const object = point.object(key);
@@ -60,12 +59,9 @@ export function writePrerequisites(
     const isActive = object !== undefined && !PASSIVE.has(kindOf(object));
     const named = object === undefined ? [] : prerequisitesOf(object, crds);
     const wanted = isActive ? [...named, ...before] : named;
-    waits.set(
-      key,
-      [...new Set(wanted)].filter((other) => earlier.has(other)),
-    );
+    const earlier = [...new Set(wanted)].filter((other) => waits.has(other));
+    waits.set(key, earlier);
     pendingByUnit.set(unit, isActive ? [key] : [...before, key]);
-    earlier.add(key);
   }
   return waits;
 }
