@@ -17,17 +17,16 @@ import {
   WAS_RUNNING_ANNOTATION,
 } from '../../api/ownership.ts';
 import { DATA_ANNOTATION, NOT_MOVED_ANNOTATION } from '../../domain/data/volumes/pvc-data-state.ts';
+import { LAST_APPLIED } from '../../domain/objects/labels.ts';
 import { POINT_FORMAT, type PointFormat } from '../../domain/objects/point-format/point.ts';
 import { withoutKeys } from './editing.ts';
 import { ruleFor } from './normalize-kinds.ts';
 import { withoutPlatformState } from './normalize-platforms.ts';
 
 /**
- * The next `kubectl apply` needs this annotation to remove fields that were deleted from its file, so it is preserved.
- * Format 1 digests exclude it.
+ * The next `kubectl apply` needs {@link LAST_APPLIED} to remove fields that were deleted from its file, so it is
+ * preserved. Format 1 digests exclude it.
  */
-const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
-
 const stateAnnotations = (format: PointFormat): readonly string[] =>
   format === 1 ? [LAST_APPLIED, ...STATE_ANNOTATIONS] : STATE_ANNOTATIONS;
 

@@ -5,6 +5,7 @@ import type { KubeObject } from '../../api/object.ts';
 import { fieldManagersOf } from '../../domain/graph/gitops/field-managers.ts';
 import { isInfrastructureKind, releaseOf } from '../../domain/graph/selection/cluster-components.ts';
 import { kindName } from '../../domain/objects/kinds.ts';
+import { LAST_APPLIED } from '../../domain/objects/labels.ts';
 import type { Cluster, ResourceType } from '../../system/kube/cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { isRejection } from '../../system/request-outcome.ts';
@@ -61,8 +62,7 @@ export async function listInventory(
 /** Drops the bulk of the metadata, but keeps who wrote the object. */
 export const briefMetadata = (object: KubeObject): KubeObject['metadata'] => ({
   ...object.metadata,
-  annotations:
-    withoutKeys(object.metadata.annotations, ['kubectl.kubernetes.io/last-applied-configuration']) ?? {},
+  annotations: withoutKeys(object.metadata.annotations, [LAST_APPLIED]) ?? {},
   managedFields: fieldManagersOf(object).map((manager) => ({ manager })),
 });
 

@@ -3,7 +3,7 @@
  * them. Other controllers react to each new namespace, so an acceptance is reused until its inputs change.
  */
 import { hash } from 'node:crypto';
-import { fieldsAt, pick, textAt } from '../../../api/fields.ts';
+import { fieldsAt, omit, pick, textAt } from '../../../api/fields.ts';
 import { isPresent, type KubeObject, objectKey } from '../../../api/object.ts';
 import { FENCE_LABEL, RECOVERY_POINT_ANNOTATION } from '../../../api/ownership.ts';
 import { between, minutes } from '../../../domain/base/time.ts';
@@ -13,6 +13,7 @@ import {
   denialHolds,
   missedCheck,
 } from '../../../domain/executions/feasibility/stand-in-limits.ts';
+import { LAST_APPLIED } from '../../../domain/objects/labels.ts';
 import { mayWriteIn } from '../../../domain/records/access/grant.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { grantOf, sharedClient } from '../../../system/kube/confined-cluster.ts';
@@ -26,7 +27,6 @@ import {
 } from '../../../system/kube/resource-types.ts';
 import { withSecondAttempt } from '../../../system/request-outcome.ts';
 import type { Acceptance, DryRunBudget } from '../../apply-outcome.ts';
-import { withoutKeys } from '../../objects/editing.ts';
 import type { DecisionContext } from '../decide-in-target.ts';
 import { offerChoices } from '../offer-choices.ts';
 import { type DryRunAnswer, explain, isServerError } from './answer.ts';
@@ -197,8 +197,7 @@ const withoutStandIn = (namespace: string, problem: string): DryRunAnswer => ({
 
 /** The values of a Secret are always hidden, because the real namespace may be exempt from a webhook. */
 function movedTo(namespace: string, object: KubeObject, hidesValues = false): KubeObject {
-  const volatile = [RECOVERY_POINT_ANNOTATION, 'kubectl.kubernetes.io/last-applied-configuration'];
-  const annotations = withoutKeys(object.metadata.annotations, volatile) ?? {};
+  const annotations = omit(object.metadata.annotations, [RECOVERY_POINT_ANNOTATION, LAST_APPLIED]);
   const moved = { ...object, metadata: { ...object.metadata, namespace, annotations } };
   if (!hidesValues && object.kind !== 'Secret') return moved;
   const keys = ['data', 'stringData'].flatMap((field) => Object.keys(fieldsAt(object, field) ?? {}));
