@@ -37,7 +37,7 @@ export async function completeNamespace(
 ): Promise<CompletedNamespace> {
   if (isSystemNamespace(existing.metadata.name)) return { existing };
   const { lacking, differing } = namespaceDifference(captured, existing);
-  const names = namesOf(lacking);
+  const names = [...Object.keys(lacking.labels), ...Object.keys(lacking.annotations)];
   const differenceNotes =
     differing.length === 0 ? [] : [`has different values for ${firstFew(differing, MAX_LISTED_KEYS)}`];
   if (names.length === 0) return withNotes(existing, differenceNotes);
@@ -131,8 +131,3 @@ function compared(wanted: Labels | undefined, existing: Labels = {}) {
     ),
   };
 }
-
-const namesOf = ({ labels, annotations }: NamespaceDifference['lacking']): readonly string[] => [
-  ...Object.keys(labels),
-  ...Object.keys(annotations),
-];
