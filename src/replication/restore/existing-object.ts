@@ -4,7 +4,7 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
-import { type Fields, fieldsAt, isFields } from '../../api/fields.ts';
+import { type Fields, fieldsAt, filterFields, isFields } from '../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import { isOurs, RECOVERY_POINT_ANNOTATION, SCENARIO_LABEL } from '../../api/ownership.ts';
 import { isIdentityPending } from '../../domain/data/operators/status-identity.ts';
@@ -121,13 +121,10 @@ export function takeOverPatch(wanted: KubeObject, existing: KubeObject): Fields 
   const choices = kindOf(wanted) === 'Service' && { spec: wanted['spec'] };
   const patch = mergePatchTo({ ...contentOf(wanted), ...choices }, contentOf(existing)) ?? {};
   const isTracked = trackerOf(existing) !== undefined;
-  const marks = (field: 'labels' | 'annotations'): Fields =>
-    Object.fromEntries([
-      ...Object.entries(fieldsAt(patch, 'metadata', field) ?? {}).filter(
-        ([key]) => !(isTracked && isTrackingKey(key)),
-      ),
-      ...Object.entries(wanted.metadata[field] ?? {}).filter(([key]) => key.startsWith('antipode.dev/')),
-    ]);
+  const marks = (field: 'labels' | 'annotations'): Fields => ({
+    ...filterFields(fieldsAt(patch, 'metadata', field), (key) => !(isTracked && isTrackingKey(key))),
+    ...filterFields(wanted.metadata[field], (key) => key.startsWith('antipode.dev/')),
+  });
   return {
     ...patch,
     metadata: { uid: existing.metadata.uid, labels: marks('labels'), annotations: marks('annotations') },
