@@ -231,17 +231,10 @@ function lastBeforeShrinking(newestFirst: readonly RetainedPoint[], now: Instant
 }
 
 /** For each period with points, latest first, returns its newest verified point, or else its newest point. */
-function representatives(
-  newestFirst: readonly RetainedPoint[],
-  period: Period,
-): readonly (readonly [string, RetainedPoint])[] {
-  const chosen = new Map<string, RetainedPoint>();
-  for (const point of newestFirst) {
-    const bucket = bucketOf(point.capturedAt, period);
-    const before = chosen.get(bucket);
-    if (before === undefined || (point.verified && !before.verified)) chosen.set(bucket, point);
-  }
-  return [...chosen].toSorted(([a], [b]) => (a < b ? 1 : -1));
+function representatives(newestFirst: readonly RetainedPoint[], period: Period) {
+  return [...Map.groupBy(newestFirst, ({ capturedAt }) => bucketOf(capturedAt, period))]
+    .toSorted(([a], [b]) => (a < b ? 1 : -1))
+    .map(([bucket, points]) => [bucket, bestOf(points)] as const);
 }
 
 /** In UTC; a week is named by its Monday. */
