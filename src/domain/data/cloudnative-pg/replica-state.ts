@@ -22,8 +22,9 @@ export type ReplicaState =
   /** It has another database. The primary may have been emptied by mistake, so this may be the only copy. */
   | 'Foreign';
 
-interface Measurement {
+export interface Measurement {
   readonly kind: Following['kind'] | 'Cloning' | 'Unknown';
+  /** Set if the replica is being cloned, cannot be measured or does not answer. */
   readonly problem: string | undefined;
   readonly safeAsOf?: Instant | undefined;
 }

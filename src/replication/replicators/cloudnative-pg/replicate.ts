@@ -32,6 +32,7 @@ import {
 import { hasArchive, isLinkable } from '../../../domain/data/cloudnative-pg/manifests.ts';
 import {
   cloneAction,
+  type Measurement,
   type ReplicaState,
   replicaState,
   secondPrimaryState,
@@ -56,7 +57,7 @@ import {
 } from '../replicator.ts';
 import { createReplica, maintainPair, newReplica, type Pair, withVersionOf } from './pair.ts';
 import { describeLeftover, manifestText, parseManifest, retireCluster } from './rebuild.ts';
-import { CNPG_CLUSTERS, type Measured, measurer, type Site } from './site.ts';
+import { CNPG_CLUSTERS, measurer, type Site } from './site.ts';
 
 type History = Pick<Observed, 'history' | 'warning'>;
 
@@ -215,7 +216,7 @@ export function replication(pair: Pair, deps: ReplicatorDeps): Replicator['repli
 
 const RECLONE = 'Delete that Cluster, and Antipode clones the primary again';
 
-function describeReplica(state: ReplicaState, { problem, safeAsOf }: Measured, { to }: Pair): Observed {
+function describeReplica(state: ReplicaState, { problem, safeAsOf }: Measurement, { to }: Pair): Observed {
   const notStreaming = problem ?? `${to.title} is not streaming. Check its log and its route to the primary`;
   switch (state) {
     case 'Current':

@@ -11,7 +11,6 @@ import {
   sourceEntryOf,
 } from '../../../domain/data/cloudnative-pg/cluster.ts';
 import {
-  type Following,
   followingOf,
   type InstanceStatus,
   instanceStatus,
@@ -19,6 +18,7 @@ import {
   positionOf,
   type Trail,
 } from '../../../domain/data/cloudnative-pg/following.ts';
+import type { Measurement } from '../../../domain/data/cloudnative-pg/replica-state.ts';
 import type { NamespacedName } from '../../../domain/records/scenario/replicator-subjects.ts';
 import type { Cluster, ResourceType } from '../../../system/kube/cluster.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
@@ -96,13 +96,8 @@ export function siteIn(region: string, key: NamespacedName, subject: Subject, de
   };
 }
 
-export type Measured =
-  | { readonly kind: 'Cloning' | 'Unknown'; readonly problem: string; readonly safeAsOf?: undefined }
-  /** `problem` is set if the replica does not answer. */
-  | (Omit<Following, 'trail'> & { readonly problem: string | undefined });
-
 /** @throws KubeError */
-export type Measure = (primary: KubeObject, replica: KubeObject, signal: AbortSignal) => Promise<Measured>;
+export type Measure = (primary: KubeObject, replica: KubeObject, signal: AbortSignal) => Promise<Measurement>;
 
 /** Reads a primary and one of its replicas, and remembers the positions from which the lag is measured. */
 export function measurer(from: Site, to: Site, clock: Clock): Measure {
