@@ -12,6 +12,7 @@ import {
   SOURCE_UID_ANNOTATION,
   scenarioLabel,
 } from '../../api/ownership.ts';
+import { sumOf } from '../../domain/base/quantity.ts';
 import { isStandby } from '../../domain/data/standby/annotation.ts';
 import { DATA_ANNOTATION, NOT_MOVED_ANNOTATION } from '../../domain/data/volumes/pvc-data-state.ts';
 import type { PointManifest } from '../../domain/objects/point-format/point.ts';
@@ -78,9 +79,7 @@ function annotatedWith(
   value: string,
 ): Pick<KubeObject['metadata'], 'annotations'> {
   const annotations = { ...before, [name]: value };
-  const bytes = Object.entries(annotations)
-    .flat()
-    .reduce((sum, text) => sum + Buffer.byteLength(text), 0);
+  const bytes = sumOf(Object.entries(annotations).flat(), (text) => Buffer.byteLength(text));
   if (bytes <= ANNOTATIONS_LIMIT_BYTES) return { annotations };
   return before === undefined ? {} : { annotations: before };
 }
