@@ -99,8 +99,6 @@ function isOlder(object: KubeObject, moment: Instant): boolean {
   const writes = arrayAt(object, 'metadata', 'managedFields')
     .filter((entry) => textAt(entry, 'subresource') !== 'status')
     .map((entry) => textAt(entry, 'time'));
-  const dates = [object.metadata.creationTimestamp, ...writes].flatMap((text) =>
-    text === undefined ? [] : (fromRfc3339(text) ?? []),
-  );
+  const dates = [object.metadata.creationTimestamp, ...writes].flatMap((text) => fromRfc3339(text) ?? []);
   return dates.length > 0 && dates.every((date) => elapsed(date, moment) > CLOCK_TOLERANCE);
 }
