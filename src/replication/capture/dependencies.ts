@@ -20,6 +20,7 @@ import {
   type SupportOptions,
 } from '../../domain/graph/selection/supporting-objects.ts';
 import type { LeftOut, Reference } from '../../domain/graph/types.ts';
+import { parseKindName } from '../../domain/objects/kinds.ts';
 import type { MissingDependency } from '../../domain/records/scenario/feasibility-finding.ts';
 import type { ResourceType } from '../../system/kube/cluster.ts';
 import type { ReadScope } from '../source/mirror-kind.ts';
@@ -215,8 +216,5 @@ async function candidatesOf(
 
 /** Resolves kind names, skipping those that the source does not serve. */
 function typesOf(source: SourceReader, kinds: readonly string[]): readonly ResourceType[] {
-  return kinds.flatMap((name) => {
-    const [kind = '', ...group] = name.split('.');
-    return source.kinds.lookup(group.join('.'), kind) ?? [];
-  });
+  return kinds.map(parseKindName).flatMap(({ group, kind }) => source.kinds.lookup(group, kind) ?? []);
 }
