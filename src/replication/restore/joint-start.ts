@@ -1,6 +1,6 @@
 /** Creates the Pods that a restored StatefulSet holds back. domain/data/workloads/joint-start.ts explains why. */
 
-import { controllerOf, type KubeObject } from '../../api/object.ts';
+import { controllerOf, isPresent, type KubeObject } from '../../api/object.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { Instant } from '../../domain/base/time.ts';
 import { profilesOf } from '../../domain/data/databases/profiles.ts';
@@ -33,9 +33,7 @@ export async function startMembersTogether(
   if (!holdsBackPods(set)) return;
   const { namespace = '', uid } = set.metadata;
   const pods = await listOf(target, PODS, { namespace }, signal);
-  const members = pods.filter(
-    (pod) => controllerOf(pod)?.uid === uid && pod.metadata.deletionTimestamp === undefined,
-  );
+  const members = pods.filter((pod) => controllerOf(pod)?.uid === uid && isPresent(pod));
   // Its existence shows that admission policies and fences accept these Pods from the controller.
   const [sibling] = members;
   if (sibling === undefined || !arePeersDue(members, profilesOf(spec.replication.databases), now)) return;

@@ -1,5 +1,5 @@
 /** The two steps of a restore that need KubeVirt's controllers: importing a disk again, and starting a manual VM. */
-import { controllerOf, type KubeObject } from '../../api/object.ts';
+import { controllerOf, isPresent, type KubeObject } from '../../api/object.ts';
 import { isOurs, RECOVERY_POINT_ANNOTATION } from '../../api/ownership.ts';
 import { seconds } from '../../domain/base/time.ts';
 import { hasAnnotation, PRE_POPULATED } from '../../domain/graph/kubevirt/disks.ts';
@@ -46,9 +46,7 @@ export async function awaitImporter(
   if (dataVolume === undefined || hasAnnotation(dataVolume, PRE_POPULATED)) return undefined;
   const owner = siblingKey(captured, DATA_VOLUME);
   if (existing !== undefined) {
-    const isImported =
-      controllerOf(existing)?.uid === dataVolume.metadata.uid &&
-      existing.metadata.deletionTimestamp === undefined;
+    const isImported = controllerOf(existing)?.uid === dataVolume.metadata.uid && isPresent(existing);
     const note = `has no data in the recovery point, so it is left to CDI, which imports it from the source of ${owner}`;
     return isImported ? { kind: 'applied', object: existing, note } : undefined;
   }
