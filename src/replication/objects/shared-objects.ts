@@ -37,17 +37,14 @@ type FitCheck = (
 
 const always: FitCheck = () => undefined;
 
-/** For these kinds the existing object is used unless the check returns a reason. */
+/** For these kinds the existing object is used unless the check returns a reason. Custom classes need no entry. */
 const CHECKS: Readonly<Record<string, FitCheck>> = {
   LimitRange: always,
   ResourceQuota: always,
   'CustomResourceDefinition.apiextensions.k8s.io': checkCrd,
   'StorageClass.storage.k8s.io': checkStorageClass,
-  'VolumeSnapshotClass.snapshot.storage.k8s.io': always,
-  'VolumeGroupSnapshotClass.groupsnapshot.storage.k8s.io': always,
   'VolumeAttributesClass.storage.k8s.io': always,
   'IngressClass.networking.k8s.io': always,
-  'GatewayClass.gateway.networking.k8s.io': always,
   'PriorityClass.scheduling.k8s.io': always,
   'RuntimeClass.node.k8s.io': always,
   'DeviceClass.resource.k8s.io': always,
