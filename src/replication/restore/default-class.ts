@@ -14,18 +14,13 @@ export const isDefault = (object: KubeObject): boolean =>
   object['globalDefault'] === true ||
   DEFAULT_ANNOTATIONS.some((mark) => object.metadata.annotations?.[mark] === 'true');
 
-export interface DefaultClassResult {
-  readonly captured: KubeObject;
-  readonly note?: string;
-}
-
 /** Queries the target only for a class that is the default in the source. @throws KubeError */
 export async function avoidSecondDefault(
   cluster: Cluster,
   captured: KubeObject,
   type: ResourceType,
   signal: AbortSignal,
-): Promise<DefaultClassResult> {
+): Promise<{ readonly captured: KubeObject; readonly note?: string }> {
   if (captured.metadata.namespace !== undefined || !isDefault(captured)) return { captured };
   const { name } = captured.metadata;
   const { items } = await cluster.list(type, {}, signal);
