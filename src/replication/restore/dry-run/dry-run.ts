@@ -6,7 +6,6 @@
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import { uniqueBy } from '../../../domain/base/alike.ts';
 import { between } from '../../../domain/base/time.ts';
-import type { Finding } from '../../../domain/records/scenario/feasibility-finding.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { sharedClient } from '../../../system/kube/confined-cluster.ts';
 import { MAX_PARALLEL_REQUESTS } from '../../../system/kube/requests.ts';
@@ -69,6 +68,7 @@ function add(before: DryRunProgress, answers: readonly ObjectDryRunResult[]): Dr
   const unchecked = new Map(before.unchecked);
   for (const { verdict } of answers)
     if (verdict.kind === 'not-rehearsed') unchecked.set(verdict.why, (unchecked.get(verdict.why) ?? 0) + 1);
+  const findings = [...before.findings, ...answers.flatMap((answer) => answer.findings)];
   const changes = [...(before.changes ?? []), ...answers.flatMap((answer) => answer.changes ?? [])];
   const [doubt] = answers.flatMap((answer) => answer.doubt ?? []);
   const pods = answers.flatMap(({ key, pod }) => (pod === undefined ? [] : [[key, pod] as const]));
@@ -79,7 +79,8 @@ function add(before: DryRunProgress, answers: readonly ObjectDryRunResult[]): Dr
     accepted: before.accepted + answers.filter(({ verdict }) => verdict.kind === 'accepted').length,
     unchecked,
     pods: new Map([...(before.pods ?? []), ...pods]),
-    findings: distinct([...before.findings, ...answers.flatMap(({ findings }) => findings)]),
+    // Many objects can report the same finding, such as an unusable namespace.
+    findings: uniqueBy(findings, ({ object, message }) => `${object} ${message}`).slice(0, MAX_FINDINGS),
     notes: [...(before.notes ?? []), ...answers.flatMap(({ notes }) => notes)].slice(0, MAX_FINDINGS),
     changes: changes.slice(0, MAX_FINDINGS),
     added: [
@@ -89,9 +90,4 @@ function add(before: DryRunProgress, answers: readonly ObjectDryRunResult[]): Dr
       ),
     ],
   };
-}
-
-/** Removes duplicates, such as the same unusable namespace reported for many objects. */
-function distinct(findings: readonly Finding[]): readonly Finding[] {
-  return uniqueBy(findings, ({ object, message }) => `${object} ${message}`).slice(0, MAX_FINDINGS);
 }
