@@ -17,8 +17,8 @@ export const STANDBY_DIGEST_ANNOTATION = 'antipode.dev/standby-digest';
 export interface DesiredStandby {
   /** The objects by key, in restore order. */
   readonly objects: ReadonlyMap<string, KubeObject>;
-  /** Why each object is held back, by key. */
-  readonly heldBack: ReadonlyMap<string, string>;
+  /** The number of objects that are held back, by reason. */
+  readonly heldBack: ReadonlyMap<string, number>;
   /** Why an object could not be prepared for the recovery region, by key. */
   readonly failed: ReadonlyMap<string, string>;
 }
@@ -27,7 +27,8 @@ export function desiredStandby(point: TransformedPoint): DesiredStandby {
   const keys = point.manifest.units.flatMap((unit) => unit.objects);
   const crds = crdKeysByKind(keys, point);
   const objects = new Map<string, KubeObject>();
-  const heldBack = new Map<string, string>();
+  const heldBack = new Map<string, number>();
+  const holdBack = (reason: string) => heldBack.set(reason, (heldBack.get(reason) ?? 0) + 1);
   const failed = new Map<string, string>();
   for (const key of keys) {
     const object = point.object(key);
@@ -38,10 +39,9 @@ export function desiredStandby(point: TransformedPoint): DesiredStandby {
     const definedBy = crds.get(kindOf(object));
     const crd = definedBy === undefined ? undefined : point.object(definedBy);
     const standby = inert(object, crd);
-    if (standby.kind === 'held-back') heldBack.set(key, standby.reason);
-    else if (crd !== undefined && inert(crd).kind === 'held-back') heldBack.set(key, 'its CRD is held back');
-    else if (owningCustomResource(object, point) !== undefined)
-      heldBack.set(key, "its owner's operator creates it");
+    if (standby.kind === 'held-back') holdBack(standby.reason);
+    else if (crd !== undefined && inert(crd).kind === 'held-back') holdBack('its CRD is held back');
+    else if (owningCustomResource(object, point) !== undefined) holdBack("its owner's operator creates it");
     else objects.set(key, withDigest(standby.object));
   }
   return { objects, heldBack, failed };

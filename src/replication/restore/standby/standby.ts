@@ -129,12 +129,7 @@ export async function keepStandby(standby: StandbyInputs, signal: AbortSignal): 
   const asDesired = keysOf(decisions, 'as-desired').length;
   const base = {
     objects: point.manifest.objects.length,
-    heldBack: new Map(
-      [...Map.groupBy(desired.heldBack.values(), (reason) => reason)].map(([reason, all]) => [
-        reason,
-        all.length,
-      ]),
-    ),
+    heldBack: desired.heldBack,
     inUse: keysOf(decisions, 'in-use'),
     kinds: new Set([...live.values()].map(({ object }) => kindOf(object)).concat([...needed])),
   };
