@@ -2,6 +2,7 @@
  * Limits the concurrent requests that restores, preflights and dry runs send to a cluster. All callers share one limit
  * per cluster. Its value adapts to the cluster's responses.
  */
+import { memoize } from '../../domain/base/memoize.ts';
 import { between, type Clock } from '../../domain/base/time.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { sharedClient } from '../../system/kube/confined-cluster.ts';
@@ -81,9 +82,7 @@ export type ClusterLimits = ReturnType<typeof clusterLimits>;
 
 export function clusterLimits(clock: Pick<Clock, 'tick'>) {
   const wrappers = new WeakMap<Cluster, Cluster>();
-  const limits = new WeakMap<Cluster, Limit>();
-  const limitOf = (shared: Cluster): Limit =>
-    limits.getOrInsertComputed(shared, () => new Limit(shared, clock));
+  const limitOf = memoize((shared: Cluster) => new Limit(shared, clock));
   return {
     limited: (cluster: Cluster): Cluster => {
       const limited = wrappers.getOrInsertComputed(cluster, () =>
