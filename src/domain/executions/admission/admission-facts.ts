@@ -1,10 +1,7 @@
 /** Builds the input of the admission rules from API objects, for the operator and its clients. Pure. */
 
 import type { DRExecutionSpec } from '../../../api/v1alpha1/dr-execution.ts';
-import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
-import type { OwnershipStatus } from '../../../api/v1alpha1/dr-scenario-ownership.ts';
-import type { ReplicatorStatus } from '../../../api/v1alpha1/dr-scenario-replicators.ts';
-import type { SetAsideVolume, VolumeStatus } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
+import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { RegionHealthSpec, RegionHealthStatus } from '../../../api/v1alpha1/region-health.ts';
 import { findCondition } from '../../base/conditions.ts';
 import { fromRfc3339, type Instant } from '../../base/time.ts';
@@ -30,8 +27,8 @@ import { moveObstacleOf } from './move-obstacle.ts';
 import { pointToResumeWith, type Unfinished, unfinishedOf } from './resume.ts';
 import type { Violation } from './violation.ts';
 
-export interface ScenarioFacts {
-  readonly ownership?: OwnershipStatus | undefined;
+export interface ScenarioFacts
+  extends Readonly<Pick<DRScenarioStatus, 'ownership' | 'replicators' | 'volumes' | 'setAside'>> {
   /** Describes a move that only the store records. */
   readonly unconfirmedMove?: string | undefined;
   /** Undefined until a spec has been accepted. */
@@ -54,8 +51,6 @@ export interface ScenarioFacts {
   readonly unfinished?: Unfinished | undefined;
   /** The volumes that the newest point would unintentionally restore empty. See data-at-risk.ts. */
   readonly atRisk?: readonly string[];
-  readonly replicators?: readonly ReplicatorStatus[] | undefined;
-  readonly volumes?: readonly VolumeStatus[] | undefined;
   /** How long the last capture took. */
   readonly lastCaptureMillis?: number | undefined;
   /** Describes an unconfirmed mass deletion in the source. */
@@ -64,7 +59,6 @@ export interface ScenarioFacts {
   readonly vanishedFrom?: string | undefined;
   /** The last good point of each PVC with an unconfirmed loss. */
   readonly lostVolumes?: readonly { readonly claim: string; readonly point: string }[] | undefined;
-  readonly setAside?: SetAsideVolume[] | undefined;
   /** See `transformsOfHistory`. */
   readonly historyTransforms?: DRScenarioSpec['replication']['transforms'];
   /** The scenario's last move, if any. */
