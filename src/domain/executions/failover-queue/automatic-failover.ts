@@ -12,11 +12,12 @@ import { findCondition } from '../../base/conditions.ts';
 import { fromRfc3339, type Instant } from '../../base/time.ts';
 import type { AdmissionFacts, ScenarioFacts } from '../admission/admission-facts.ts';
 import { admit, violationsOf } from '../admission/admit.ts';
-import { canTakeOver, type RegionFacts } from '../health/region-facts.ts';
+import { canTakeOver } from '../health/region-facts.ts';
 
-export interface FailoverFacts extends Omit<ScenarioFacts, 'acceptedSpec'> {
+export interface FailoverFacts
+  extends Omit<ScenarioFacts, 'acceptedSpec'>,
+    Pick<AdmissionFacts, 'namespace' | 'source' | 'recovery' | 'now'> {
   readonly scenarioName: string;
-  readonly namespace?: string | undefined;
   readonly spec: DRScenarioSpec;
   /** Why the application may already be serving in the recovery region, which a failover would disrupt. */
   readonly undecided?: string | undefined;
@@ -26,8 +27,6 @@ export interface FailoverFacts extends Omit<ScenarioFacts, 'acceptedSpec'> {
   readonly isChosenManually?: boolean;
   /** When the last move to the source region began. Absent if the application has always run there. */
   readonly arrivedAt?: Instant | undefined;
-  readonly source: RegionFacts;
-  readonly recovery: RegionFacts;
   /** Names of the scenario's executions that have not ended. */
   readonly running: readonly string[];
   /** All its executions, by name. */
@@ -35,7 +34,6 @@ export interface FailoverFacts extends Omit<ScenarioFacts, 'acceptedSpec'> {
     string,
     Pick<DRExecutionStatus, 'phase' | 'message' | 'startedAt' | 'conditions'>
   >;
-  readonly now: Instant;
 }
 
 type Phase = NonNullable<DRExecutionStatus['phase']>;
