@@ -48,14 +48,18 @@ export function outageAfter(
   return { downSince: continued ?? (suspicion === 'none' ? undefined : begun), validUntil };
 }
 
-interface RegionTimes {
+export interface RegionTimes {
   readonly verdict: string;
   readonly since?: Instant | undefined;
+  /** For a failed region: when the failure was first observed, which precedes the verdict. */
   readonly failingSince?: Instant | undefined;
-  readonly lastServed?: Instant | undefined;
-  readonly hasReturned?: boolean;
-  readonly isCutOff?: boolean;
   readonly outage?: ObservedOutage | undefined;
+  /** The region is back, and stays marked Failed only until `failure.recoverAfter` has passed. */
+  readonly hasReturned?: boolean;
+  /** When the region was last observed serving traffic, if ever. */
+  readonly lastServed?: Instant | undefined;
+  /** Only its fence agent answers, which shows that the region still runs Pods. */
+  readonly isCutOff?: boolean;
 }
 
 /**

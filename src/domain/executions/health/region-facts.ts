@@ -4,19 +4,12 @@ import type { Unparsed } from '../../../api/v1alpha1/stored.ts';
 import { findCondition } from '../../base/conditions.ts';
 import { elapsed, type Instant, seconds } from '../../base/time.ts';
 import type { RegionAccess } from '../../records/access/grant.ts';
-import type { ObservedOutage } from './observed-outage.ts';
+import type { RegionTimes } from './observed-outage.ts';
 
-export interface RegionFacts {
+export interface RegionFacts extends RegionTimes {
   readonly verdict: Verdict;
   /** When that verdict began. */
   readonly since: Instant | undefined;
-  /** For a failed region: when the failure was first observed, which precedes the verdict. */
-  readonly failingSince?: Instant | undefined;
-  readonly outage?: ObservedOutage | undefined;
-  /** The region is back, and stays marked Failed only until `failure.recoverAfter` has passed. */
-  readonly hasReturned?: boolean;
-  /** When the region was last observed serving traffic, if ever. */
-  readonly lastServed?: Instant | undefined;
   /** Why a failure of this region would not trigger an automatic failover. Undefined if it would. */
   readonly withheld?: string | undefined;
   /** The verdict is `Unknown` only because nothing runs there: no probe has ever passed, or it is scaled to zero. */
@@ -32,8 +25,6 @@ export interface RegionFacts {
   readonly clusterUid?: string | undefined;
   /** Its fence agent answered the last ping, or that could not be checked. */
   readonly isSelfFencing?: boolean;
-  /** Only its fence agent answers, which shows that the region still runs Pods. */
-  readonly isCutOff?: boolean;
   readonly message: string;
   /** What the region's owner allows scenarios to do. */
   readonly access?: RegionAccess;
