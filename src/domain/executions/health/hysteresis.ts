@@ -28,8 +28,14 @@ export type Suspicion =
 /** The part of RawVerdict that hysteresis needs. */
 export interface Observed {
   readonly verdict: Verdict;
+  /** The verdict to report instead of `Failed` until the failure has lasted long enough. */
   readonly provisional: Verdict;
+  /**
+   * The evidence of an outage, counting unconfirmed probe failures. An outage is dated from the first suspicion but
+   * reported only once it is confirmed.
+   */
   readonly suspicion: Suspicion;
+  /** True if the verdict is `Unknown` only because no probe has ever passed or the cluster is idle. */
   readonly unproven: boolean;
 }
 

@@ -22,22 +22,13 @@ import {
   type ZoneThreshold,
 } from './evidence.ts';
 import { describeNeverPassed, explainRegion, NEVER_DISCOVERED } from './explain.ts';
-import type { Suspicion } from './hysteresis.ts';
+import type { Observed, Suspicion } from './hysteresis.ts';
 import { allFail, CONFIRM_FAILURES, type ProbeHistory, type ProbeTally, tally } from './probe-history.ts';
 import { exceededLimits, hasLostNodes, type ZoneVerdict, zoneVerdict } from './zone.ts';
 
-export interface RawVerdict extends RegionView {
+export interface RawVerdict extends RegionView, Observed {
   /** The reason for the verdict, as a sentence without a full stop. */
   readonly message: string;
-  /** The verdict to report instead of `Failed` until the failure has lasted long enough. */
-  readonly provisional: Verdict;
-  /**
-   * The evidence of an outage, counting unconfirmed probe failures. An outage is dated from the first suspicion but
-   * reported only once it is confirmed.
-   */
-  readonly suspicion: Suspicion;
-  /** True if the verdict is `Unknown` only because no probe has ever passed or the cluster is idle. */
-  readonly unproven: boolean;
   /** True if the cluster is scaled to zero nodes. */
   readonly isIdle: boolean;
 }
