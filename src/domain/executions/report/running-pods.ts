@@ -5,6 +5,7 @@ import { kindOf } from '../../objects/kinds.ts';
 import { keepsPodsRunning, WORKLOAD_KINDS } from '../../objects/pod-template.ts';
 import type { PointView } from '../../objects/point-format/point.ts';
 import type { ExecutionPlan } from '../../records/journal/plan-kind.ts';
+import { hasSucceeded } from '../../records/journal/rollback.ts';
 import { evidenceOf } from '../../records/journal/serving.ts';
 
 /** Custom resources and DaemonSets can be ready without a single Pod. So can a workload that had none in the source. */
@@ -27,6 +28,4 @@ export function hasRunningWorkload(point: PointView<'units' | 'objects'>): boole
 
 /** A passed check was answered by a Pod. */
 export const isKnownToRunPods = ({ noWorkloads }: ExecutionPlan, steps: readonly StepStatus[]): boolean =>
-  noWorkloads !== true ||
-  evidenceOf(steps) === 'Served' ||
-  steps.some(({ kind, phase }) => kind === 'Check' && phase === 'Succeeded');
+  noWorkloads !== true || evidenceOf(steps) === 'Served' || hasSucceeded(steps, 'Check');
