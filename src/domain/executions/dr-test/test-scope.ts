@@ -5,6 +5,7 @@ import type { TestScope } from '../../../api/v1alpha1/dr-scenario-verification.t
 import { firstFew } from '../../base/first-few.ts';
 import { owningCustomResource } from '../../data/operators/operator-managed.ts';
 import { isLoadBalancer } from '../../data/platform/load-balancers.ts';
+import { objectsIn } from '../../data/platform/needs.ts';
 import { kindOf } from '../../objects/kinds.ts';
 import { podTemplatesOf } from '../../objects/pod-template.ts';
 import type { PointManifest, PointView } from '../../objects/point-format/point.ts';
@@ -31,13 +32,10 @@ export function testScopeOf(
     // Its copy has no external address, which a failover waits for.
     return isLoadBalancer(found) ? 'LoadBalancer' : [];
   });
-  const owners = Map.groupBy(
-    manifest.objects.flatMap(({ key }) => object(key) ?? []),
-    (one) => {
-      const owner = object(owningCustomResource(one, { object }) ?? '');
-      return owner && isOmitted(objectKey(owner)) ? kindOf(owner) : undefined;
-    },
-  );
+  const owners = Map.groupBy(objectsIn({ manifest, object }), (one) => {
+    const owner = object(owningCustomResource(one, { object }) ?? '');
+    return owner && isOmitted(objectKey(owner)) ? kindOf(owner) : undefined;
+  });
   const isUntested = (one: KubeObject): boolean =>
     podTemplatesOf(one).length > 0 && isOmitted(objectKey(one));
   // Only a test starts the Pods that an operator creates directly, so a failover still needs that operator.
