@@ -1,5 +1,5 @@
 /** Computes a field-by-field diff of two scenario specs, including defaults. Pure. */
-import { isFields } from '../../../api/fields.ts';
+import { arrayAt, isFields } from '../../../api/fields.ts';
 
 export type SpecChange =
   /** A value; undefined where the spec has none. */
@@ -24,8 +24,7 @@ function listDiff(before: readonly string[], after: readonly string[], field: st
   return added.length + removed.length === 0 ? [] : [{ kind: 'list', field, added, removed }];
 }
 
-const textsOf = (value: unknown): readonly string[] =>
-  Array.isArray(value) ? value.map((item) => textOf(item) ?? 'null') : [];
+const textsOf = (value: unknown): readonly string[] => arrayAt(value).map((item) => textOf(item) ?? 'null');
 
 /** Sorts keys, so that equal values give equal text. */
 function textOf(value: unknown): string | undefined {
