@@ -93,17 +93,15 @@ function explainMissingNodes(evidence: RegionEvidence, view: RegionView): string
   const regionLabels = controlPlane.regionsSeen.join(', ');
   // If the cluster has lost its nodes, each zone's message already reports that.
   if (controlPlane.found || (zonesDiscovered && regionLabels === '')) return '';
-  const nodes =
+  const message =
     regionLabels === ''
       ? 'the cluster has no nodes'
-      : `no node has the label topology.kubernetes.io/region=${region} (found: ${regionLabels})`;
-  const message = `${nodes}${regionLabels === '' ? '' : CORRECT}`;
+      : `no node has the label topology.kubernetes.io/region=${region} (found: ${regionLabels}): correct spec.region, or the kubeconfig if it points to the wrong cluster`;
   if (zonesDiscovered || view.zonesFailed === 0) return message;
   return `${message}; no zones were discovered in this cluster, so the region cannot be marked Failed`;
 }
 
 export const NEVER_DISCOVERED = 'no zones were ever discovered, so the region cannot be marked Failed';
-const CORRECT = ': correct spec.region, or the kubeconfig if it points to the wrong cluster';
 
 function remedy(evidence: RegionEvidence, view: RegionView): string {
   const hasProbes = evidence.probes.length > 0 || view.zones.some((zone) => zone.probes.total > 0);
