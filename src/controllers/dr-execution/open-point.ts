@@ -41,10 +41,8 @@ export const waitingToRead = (problem: Error | undefined, point: string): Waitin
 
 /** While a read is retried, the status keeps showing the previous error. */
 export function waitingFor(problem: Error | undefined, message: string): Waiting {
-  const base: Omit<Waiting, 'reason' | 'message'> = { kind: 'waiting', retryAfter: READ_POLL_INTERVAL };
-  return problem === undefined
-    ? { ...base, reason: 'ReadingRecoveryPoint', message }
-    : { ...base, reason: reasonOf(problem) ?? 'StoreUnavailable', message: problem.message };
+  const reason = problem === undefined ? 'ReadingRecoveryPoint' : (reasonOf(problem) ?? 'StoreUnavailable');
+  return { kind: 'waiting', reason, message: problem?.message ?? message, retryAfter: READ_POLL_INTERVAL };
 }
 
 /** Maps an error from reading or transforming a point to a reason. Returns undefined for any other error. */
