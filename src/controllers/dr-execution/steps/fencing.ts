@@ -91,9 +91,6 @@ export const fenceStep = ({ side: which, stage, closes, whenLost, work }: FenceS
   },
 });
 
-const applyFence: FenceStep['work'] = (fence, _, signal) =>
-  fenceRegion(fence, fence.placement, fence.side, signal);
-
 const liftFence =
   (wake: typeof wakePods | typeof nudgeControllers): FenceStep['work'] =>
   async (fence, _, signal) => {
@@ -131,7 +128,7 @@ export const withdraw = fenceStep({
       return { kind: 'applied', message: `stopping the Pods in ${side.region}`, token: WITHDRAWAL.stopping };
     const hasRun = hadPods || mayHaveStartedPods(context.world.steps, context.cache.point.opened?.manifest);
     const token = hasRun ? WITHDRAWAL.stopped : WITHDRAWAL.neverRan;
-    const fenced = await applyFence(fence, context, signal);
+    const fenced = await fenceRegion(fence, placement, side, signal);
     return fenced.kind === 'done' ? { ...fenced, token } : fenced;
   },
 });
