@@ -86,14 +86,10 @@ export function operatorsIn(point: Point): ReadonlySet<string> {
 export function hasOnlyOperators(point: Point, omitted: ReadonlyMap<string, string>): boolean {
   const operators = operatorsIn(point);
   const all = objectsIn(point);
-  const isOmitted = (one: KubeObject): boolean => omitted.has(objectKey(one));
-  const isOperated = (one: KubeObject): boolean => isCustomResource(one) || operators.has(objectKey(one));
-  return (
-    all.some((one) => isOperated(one) && isOmitted(one)) &&
-    all
-      .filter((one) => keepsPodsRunning(one) && podTemplatesOf(one).length > 0)
-      .every((one) => isOperated(one) && isOmitted(one))
-  );
+  const isLeftOut = (one: KubeObject): boolean =>
+    (isCustomResource(one) || operators.has(objectKey(one))) && omitted.has(objectKey(one));
+  const isWorkload = (one: KubeObject): boolean => keepsPodsRunning(one) && podTemplatesOf(one).length > 0;
+  return all.some(isLeftOut) && all.filter(isWorkload).every(isLeftOut);
 }
 
 /** Pairs the keys of each tested workload and of the omitted custom resources that it stands for, with their data. */
