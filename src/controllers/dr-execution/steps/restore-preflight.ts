@@ -2,7 +2,7 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { at } from '../../../api/fields.ts';
-import { type KubeObject, parseRefKey } from '../../../api/object.ts';
+import { isPresent, type KubeObject, parseRefKey } from '../../../api/object.ts';
 import { firstFew } from '../../../domain/base/first-few.ts';
 import { reduceManifest } from '../../../domain/data/transforms/transform-manifest.ts';
 import { describeOnlyCopies } from '../../../domain/data/volumes/uncopied-data.ts';
@@ -63,9 +63,7 @@ export async function checkObjects(context: RestoreContext, signal: AbortSignal)
   const { overwrites = [] } = options;
   const live = await attemptCheck(liveObjects(target, [...overwrites], signal), context, signal);
   if ('kind' in live) return live;
-  const reverted = live.filter(
-    ({ object }) => object.kind !== 'Namespace' && object.metadata.deletionTimestamp === undefined,
-  );
+  const reverted = live.filter(({ object }) => object.kind !== 'Namespace' && isPresent(object));
   const rolledOut = reverted
     .filter(({ key, object }) => !isDeepStrictEqual(templateOf(object), templateOf(point.object(key))))
     .map(({ object }) => object);

@@ -3,7 +3,7 @@
  * omitting an object is reported unless it is listed here as harmless. Pure.
  */
 import { fieldsAt, numberAt } from '../../../api/fields.ts';
-import { type KubeObject, mainOwnerOf, type ObjectRef, refKey } from '../../../api/object.ts';
+import { isPresent, type KubeObject, mainOwnerOf, type ObjectRef, refKey } from '../../../api/object.ts';
 import { COPY_LABEL } from '../../../api/ownership.ts';
 import { producerOf } from '../../graph/infer/operators.ts';
 import { isSuppliedByCluster } from '../../graph/selection/cluster-supplied.ts';
@@ -111,7 +111,7 @@ export const podsOfCaptured = (captured: ReadonlyMap<string, unknown>, listed: C
   });
 
 const isLivePod = (object: KubeObject): boolean =>
-  kindOf(object) === 'Pod' && !hasTerminated(object) && object.metadata.deletionTimestamp === undefined;
+  kindOf(object) === 'Pod' && !hasTerminated(object) && isPresent(object);
 
 /** Nearest first. The depth is limited because owners can form a cycle. */
 function controllersOf(object: KubeObject | undefined, listed: Captured['listed'], depth = 4): string[] {
