@@ -103,14 +103,8 @@ export async function gather(
   if (parsed.kind === 'invalid') return ended ?? { kind: 'invalid', object, message: parsed.message };
   const { generation, spec } = parsed;
   const { name, namespace = '', deletionTimestamp } = object.metadata;
-  const execution = cancelledIf(deletionTimestamp !== undefined, {
-    object,
-    namespace,
-    name,
-    generation,
-    spec,
-    status,
-  });
+  const stored = { object, namespace, name, generation, spec, status };
+  const execution = cancelledIf(deletionTimestamp !== undefined, stored);
   if (ended !== undefined && spec.kind === 'Inspect') return { ...ended, expiresFrom: status.finishedAt };
   if (ended !== undefined) return hasFinalizer(object) ? { ...ended, held: execution } : ended;
   const { plan, steps } = status;
