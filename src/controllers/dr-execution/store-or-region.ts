@@ -21,6 +21,7 @@ import type { ExecutionDeps } from './deps.ts';
 
 const STORE_HEAD_START = seconds(5);
 const COPY_DEADLINE = seconds(30);
+const COPY_ERRORS = [KubeError, StoreError, PointDamagedError, DeadlineExceededError];
 
 export interface CopyUse {
   readonly scenario: ScenarioIdentity;
@@ -48,13 +49,7 @@ export function withRegionalCopy(spec: DRScenarioSpec, use: CopyUse, deps: Deps)
     return withinDeadline(clock, COPY_DEADLINE, signal, (bounded) =>
       openCopy(name, copies, use, bounded),
     ).catch((error: unknown) => {
-      if (
-        signal.aborted ||
-        ![KubeError, StoreError, PointDamagedError, DeadlineExceededError].some(
-          (type) => error instanceof type,
-        )
-      )
-        throw error;
+      if (signal.aborted || !COPY_ERRORS.some((type) => error instanceof type)) throw error;
       return `Its copy in ${use.region} cannot be read: ${describeError(error)}`;
     });
   };
