@@ -234,13 +234,10 @@ async function readAndPlan(
       mayFallBack(execution) && world.facts.scenario?.unfinished?.plan.pointDigest !== point.digest,
     storeProblem,
   };
-  const source = {
-    points: hasTrait(execution.spec, 'mayUseRegionalCopy')
-      ? withRegionalCopy(inStore, use, deps)
-      : deps.points(inStore),
-    store,
-  };
-  const reading = await readPoint(point, source, pass, signal);
+  const points = hasTrait(execution.spec, 'mayUseRegionalCopy')
+    ? withRegionalCopy(inStore, use, deps)
+    : deps.points(inStore);
+  const reading = await readPoint(point, { points, store }, pass, signal);
   if (reading.kind === 'reading') {
     const waiting = waitingToRead(reading.problem, point.name);
     const { blockingDamage: message } = cache.admission;
@@ -256,8 +253,7 @@ async function readAndPlan(
   const isStoreDown = storeProblem !== undefined && (reading.value.storeProblem ?? inRegion) !== undefined;
   if (runsOnlyOnce(world.facts) && !(isUrgent && isStoreDown)) {
     const what = `the earlier reports of ${execution.spec.scenario}`;
-    const read = (readSignal: AbortSignal) =>
-      checkNotRunBefore(execution, deps.store(inStoreOf(spec, store)), readSignal);
+    const read = (readSignal: AbortSignal) => checkNotRunBefore(execution, deps.store(inStore), readSignal);
     const request = { id: storeSpecKey(store), what, read };
     const earlier = await readInBackground(cache.admission.earlierRun, request, deps, signal);
     if (earlier.kind === 'reading') return waitingFor(earlier.problem, `reading ${what}`);
@@ -266,7 +262,7 @@ async function readAndPlan(
   const pullSecret = deps.probePullSecret?.name;
   const guard = { image: deps.probeImage, ...(pullSecret !== undefined && { pullSecret }) };
   // The point may have been read long before the execution was approved, under other rules.
-  const opened = { ...reading.value, access: source.points.access };
+  const opened = { ...reading.value, access: points.access };
   const planned = planExecution(world, admitted, opened, store, guard);
   if (planned.kind === 'planned' || planned.rule !== 'ObjectUnknown')
     return withWarnings(planned, regionalCopyWarnings(opened, use.region));
