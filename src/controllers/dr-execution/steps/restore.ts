@@ -140,12 +140,8 @@ function revokedAmong(
   const { move } = plan;
   const departed = move?.planned === true ? undefined : cache.point.returning?.departed;
   const back = { point, departed, namespaces: move?.to.namespaces ?? [] };
-  return revokedPermissions(
-    target,
-    back,
-    signal,
-    departed ? keys.filter((key) => staysRevoked(key, back)) : [],
-  );
+  const candidates = departed ? keys.filter((key) => staysRevoked(key, back)) : [];
+  return revokedPermissions(target, back, signal, candidates);
 }
 
 /** Rechecks the objects of an applied unit that were not ready at the last check. */
