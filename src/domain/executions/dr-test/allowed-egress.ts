@@ -38,12 +38,8 @@ const LOCAL_ADDRESS = /^(0\.|127\.|169\.254\.|::|fe[89ab].:|fd00:ec2:|fd20:ce:)/
 /** Reads the result of {@link resolveCommand}. */
 export function hostAddressesIn(output: string, hosts: readonly string[]): HostAddresses {
   const lists = resolved.safeParse(parseJson(output)).data ?? [];
-  return new Map(
-    hosts.map((host, index) => [
-      host,
-      (lists[index] ?? []).filter((address) => !LOCAL_ADDRESS.test(address)),
-    ]),
-  );
+  const remote = lists.map((addresses) => addresses.filter((address) => !LOCAL_ADDRESS.test(address)));
+  return new Map(hosts.map((host, index) => [host, remote[index] ?? []]));
 }
 
 /** Lines for /etc/hosts. Without them, a host that rotates its addresses would soon resolve to a forbidden one. */
