@@ -71,21 +71,19 @@ export interface Member {
 }
 
 /** @throws KubeError */
-export const readMembers = (pass: GroupPass, signal: AbortSignal): Promise<readonly Member[]> =>
-  inParallel(
-    pass.steps.filter(({ kind }) => kind === 'Scenario'),
-    DEFAULT_AT_ONCE,
-    async (step) => {
-      const { execution, deps } = pass;
-      const status = (await readMember(step, pass, signal))?.status;
-      if (!isPlannedMove(execution.spec.kind) || execution.spec.control?.retry === undefined)
-        return { step, status };
-      const earlier = (await executionsOf(scenarioOfStep(step), deps.objective, signal)).filter(
-        ({ name, spec }) => spec.partOf?.uid === execution.object.metadata.uid && name !== step.token,
-      );
-      return { step, status, earlier: earlier.map((one) => one.status) };
-    },
-  );
+export function readMembers(pass: GroupPass, signal: AbortSignal): Promise<readonly Member[]> {
+  const { execution, steps, deps } = pass;
+  const scenarios = steps.filter(({ kind }) => kind === 'Scenario');
+  const mayHaveEarlier = isPlannedMove(execution.spec.kind) && execution.spec.control?.retry !== undefined;
+  return inParallel(scenarios, DEFAULT_AT_ONCE, async (step) => {
+    const status = (await readMember(step, pass, signal))?.status;
+    if (!mayHaveEarlier) return { step, status };
+    const earlier = (await executionsOf(scenarioOfStep(step), deps.objective, signal)).filter(
+      ({ name, spec }) => spec.partOf?.uid === execution.object.metadata.uid && name !== step.token,
+    );
+    return { step, status, earlier: earlier.map((one) => one.status) };
+  });
+}
 
 /** @throws KubeError */
 export async function observeMember(
