@@ -10,7 +10,7 @@ import {
   withoutIgnored,
 } from '../../../domain/data/databases/fingerprint.ts';
 import { isDoneByMover, type Location, locate } from '../../../domain/data/databases/online-backup.ts';
-import { commandFor, profilesOf, type ScriptInput } from '../../../domain/data/databases/profiles.ts';
+import { commandFor, type ScriptInput } from '../../../domain/data/databases/profiles.ts';
 import { candidatesIn, podOfDatabase } from '../../../domain/data/databases/recognise.ts';
 import { databasesIn } from '../../../domain/data/databases/test-coverage.ts';
 import { drTestNamespace } from '../../../domain/data/transforms/test-namespaces.ts';
@@ -32,7 +32,7 @@ import { stepState } from '../cache.ts';
 import { hookContextOf } from './after-restore.ts';
 import { inRegion, type RestoreContext } from './in-region.ts';
 import { drTestRbacHint } from './prepare-dr-test.ts';
-import type { StepActions } from './step.ts';
+import { profilesIn, type StepActions } from './step.ts';
 
 /** Members of a cluster may still be catching up when their Pods are ready. */
 const CATCH_UP_TIME = seconds(30);
@@ -54,11 +54,9 @@ export async function checkDatabase(
   testId: string,
   signal: AbortSignal,
 ): Promise<Observation> {
-  const { step, world, point, target: cluster } = context;
+  const { step, point, target: cluster } = context;
   const database = databasesIn(point.captured.volumes ?? []).get(subjectOf(step));
-  const profile = profilesOf(world.acceptedSpec.replication.databases).find(
-    ({ name }) => name === database?.profile,
-  );
+  const profile = profilesIn(context).find(({ name }) => name === database?.profile);
   if (database?.fingerprint === undefined || profile === undefined)
     return {
       kind: 'failed',

@@ -14,7 +14,6 @@ import {
 } from '../../../domain/data/databases/cluster-health.ts';
 import { parseHealth } from '../../../domain/data/databases/health.ts';
 import { doubtsAboutWrites, membersBehind, replicaSetsIn } from '../../../domain/data/databases/leader.ts';
-import { profilesOf } from '../../../domain/data/databases/profiles.ts';
 import { podOfDatabase } from '../../../domain/data/databases/recognise.ts';
 import { databasesIn } from '../../../domain/data/databases/test-coverage.ts';
 import { owningCustomResource } from '../../../domain/data/operators/operator-managed.ts';
@@ -33,7 +32,7 @@ import { inParallel } from '../../../system/runtime/parallel.ts';
 import { answerWithin } from '../../optional-read.ts';
 import { openIfPrompt } from '../open-point.ts';
 import type { RestoreContext } from './in-region.ts';
-import type { StepContext } from './step.ts';
+import { profilesIn, type StepContext } from './step.ts';
 
 export const SCRIPT_TIMEOUT = seconds(30);
 const MAX_PROBLEM = 400;
@@ -55,9 +54,6 @@ export function checkOf(result: ScriptResult, source: Recorded): MemberCheck {
     ? { kind: 'ran', health: parseHealth(result.lines, false), problem, isUnjoined }
     : { kind: 'unreachable', problem };
 }
-
-const profilesIn = ({ world }: Pick<StepContext, 'world'>) =>
-  profilesOf(world.acceptedSpec.replication.databases);
 
 /** Returns the members that answer in the source, each with a function that runs its script `drain`. @throws KubeError */
 async function checkInSource(

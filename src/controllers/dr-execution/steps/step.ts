@@ -3,6 +3,7 @@
 import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import type { Findings } from '../../../api/v1alpha1/dr-execution-report.ts';
 import type { Millis } from '../../../domain/base/time.ts';
+import { profilesOf } from '../../../domain/data/databases/profiles.ts';
 import { type DataSettings } from '../../../domain/executions/protection/inventory.ts';
 import type { ExecutionPlan } from '../../../domain/records/journal/plan-kind.ts';
 import type { Observation } from '../../../domain/records/journal/reducer.ts';
@@ -39,6 +40,9 @@ export interface StepActions {
   /** Names the system that the step waits for, for messages. Default: the recovery region. */
   readonly where?: (plan: ExecutionPlan) => string;
 }
+
+export const profilesIn = ({ world }: Pick<StepContext, 'world'>) =>
+  profilesOf(world.acceptedSpec.replication.databases);
 
 export const dataSettingsOf = ({ world, cache }: StepContext): DataSettings => ({
   ...world.acceptedSpec.replication,

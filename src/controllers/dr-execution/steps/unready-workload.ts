@@ -1,7 +1,6 @@
 /** Attends to what a restore step waits for: watches it, starts the Pods that it holds back, and explains the wait. */
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import { seconds } from '../../../domain/base/time.ts';
-import { profilesOf } from '../../../domain/data/databases/profiles.ts';
 import { expectedPods, membersIn } from '../../../domain/data/startup/members.ts';
 import { hasFailingProgram, whyPodsAreUnready } from '../../../domain/data/workloads/unready-pods.ts';
 import { API_CLIENT_HINT, type ApiAccess } from '../../../domain/executions/dr-test/api-clients.ts';
@@ -20,6 +19,7 @@ import { classifyFailure } from '../../../system/request-outcome.ts';
 import { stepState } from '../cache.ts';
 import type { WatchRequest } from '../running/readiness-watches.ts';
 import type { RestoreContext } from './in-region.ts';
+import { profilesIn } from './step.ts';
 
 /** A shorter wait is not worth listing Pods and Events for. */
 const EXPLAIN_AFTER = seconds(10);
@@ -77,9 +77,7 @@ export async function explainWait(
     ];
   };
   // Where scripts cannot run, nothing else names the manual step.
-  const profiles = profilesOf(world.acceptedSpec.replication.databases).filter(
-    ({ manualStep }) => manualStep,
-  );
+  const profiles = profilesIn({ world }).filter(({ manualStep }) => manualStep);
   const [member] = membersIn(expectedPods(workload), { profiles, copies: [] });
   return [
     member && `once it runs: ${member.profile.manualStep}`,
