@@ -30,7 +30,7 @@ import type { AdmissionCase } from './admission-facts.ts';
 import type { PointFacts } from './choose-point.ts';
 import { refusalOfEmpty } from './empty-volumes.ts';
 import { describeSlowCapture } from './move-obstacle.ts';
-import type { Violation } from './violation.ts';
+import { type Violation, violation } from './violation.ts';
 
 /** What a client may be unable to read: the store, the scenario's earlier executions, or the RegionHealths. */
 export type Evidence = 'store' | 'history' | 'health';
@@ -101,9 +101,6 @@ export const ADMISSION_RULES: readonly Rule[] = [
   { appliesTo: failover, check: latestIsExpected, needs: ['history'] },
   { appliesTo: manualFailover, check: volumesHaveData, needs: ['history'] },
 ];
-
-const violation = (rule: DRExecutionReason, message: string | undefined): Result =>
-  message === undefined ? undefined : { rule, message };
 
 function notBusy({ running: [other], asked }: AdmissionCase): Result {
   const message = other && `DRExecution ${other} is running on ${asked.scenario}: wait for it to finish`;

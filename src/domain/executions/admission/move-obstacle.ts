@@ -18,17 +18,14 @@ import {
 import { describeUncopied } from '../../data/volumes/uncopied-data.ts';
 import { dnsStateOf } from '../../graph/dns/state.ts';
 import { fencingStateOf } from '../fencing/state.ts';
-import type { Violation } from './violation.ts';
+import { type Violation, violation } from './violation.ts';
 
 /** @param skipPreflight ignores signs that the move would fail, but not those that make it unsafe */
 export const moveObstacleOf = (status: DRScenarioStatus, skipPreflight: boolean): Violation | undefined =>
   fencingObstacle(status) ??
-  obstacle('PreflightFailed', status.unsettledRestore?.obstacle) ??
-  obstacle('VolumeDataMissing', describeUncopied(status.uncopiedData)) ??
+  violation('PreflightFailed', status.unsettledRestore?.obstacle) ??
+  violation('VolumeDataMissing', describeUncopied(status.uncopiedData)) ??
   (skipPreflight ? undefined : preflightObstacle(status));
-
-const obstacle = (rule: Violation['rule'], message?: string, isTemporary = false): Violation | undefined =>
-  message === undefined ? undefined : { rule, message, ...(isTemporary && { isTemporary }) };
 
 /** These states concern a risk that a move does not increase. */
 const TOLERATED_STATES: readonly FencingStateName[] = [
@@ -45,7 +42,7 @@ function fencingObstacle(status: DRScenarioStatus): Violation | undefined {
   const fenced = fencingStateOf(status);
   if (closable === undefined || closable.status === 'Unknown') {
     const message = 'the operator has not yet checked whether both regions can be fenced';
-    return obstacle('CannotFence', message, true);
+    return violation('CannotFence', message, true);
   }
   if (closable.status !== 'True') {
     const summary = 'a region cannot be fenced: a permission is missing';
@@ -56,7 +53,7 @@ function fencingObstacle(status: DRScenarioStatus): Violation | undefined {
     fenced?.kind === 'Undecided' && placement === undefined && status.attemptedPlacement?.fromStore !== true;
   if (fenced !== undefined && !TOLERATED_STATES.includes(fenced.kind) && !isAfterFailedFailover) {
     const message = `fencing after the last move is not complete: ${fenced.message}`;
-    return obstacle('LastMoveUnsettled', message, fenced.kind === 'InProgress');
+    return violation('LastMoveUnsettled', message, fenced.kind === 'InProgress');
   }
   const dns = dnsStateOf(status);
   // A rollback would fence the region that the DNS records point to.
@@ -69,20 +66,20 @@ function preflightObstacle(status: DRScenarioStatus): Violation | undefined {
   const { conditions, replication, recoveryPoint: { unmetNeeds } = {} } = status;
   // If the source lacks the object too, not even a rollback could start the stopped Pods again.
   if (unmetNeeds !== undefined)
-    return obstacle('PreflightFailed', `${unmetNeeds}. Then run kubectl dr capture. ${SKIP_PREFLIGHT_HINT}`);
+    return violation('PreflightFailed', `${unmetNeeds}. Then run kubectl dr capture. ${SKIP_PREFLIGHT_HINT}`);
   const replicated = findCondition(conditions, 'Replicated');
   // The region may be back already, and the move contacts both regions before it stops anything.
   if (replicated?.status === 'False' && replication?.wasUnreachable !== true) {
     const message = `the last capture failed, so the final capture is likely to fail too: ${replicated.message}. ${SKIP_PREFLIGHT_HINT}`;
     // One failure may be transient, and its retry is due soon.
-    return obstacle('PreflightFailed', message, replication?.consecutiveFailures === 1);
+    return violation('PreflightFailed', message, replication?.consecutiveFailures === 1);
   }
   const dns = dnsStateOf(status);
   if (dns === undefined || dns.kind === 'Served' || dns.kind === 'NoRecords') return undefined;
   const message = `DNS may not be switched: ${dns.message}. ${SKIP_PREFLIGHT_HINT}`;
   // external-dns needs a moment to publish a record, and the next check another. A failed request is retried.
   const isPending = dns.kind === 'Unchecked' || dns.kind === 'NotServed' || dns.kind === 'NotPublished';
-  return obstacle('DNSStuck', message, isPending);
+  return violation('DNSStuck', message, isPending);
 }
 
 // Predicts how long a planned move stops the application, and whether its final capture can finish at all.

@@ -12,3 +12,6 @@ export interface Violation {
   /** The operator is about to remove the cause, so a planned move waits for it. */
   readonly isTemporary?: true;
 }
+
+export const violation = (rule: Violation['rule'], message?: string, isTemporary = false) =>
+  message === undefined ? undefined : { rule, message, ...(isTemporary && { isTemporary }) };
