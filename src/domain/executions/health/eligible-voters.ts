@@ -87,10 +87,9 @@ export function votersOf(
       voters.push(staleVoter(name, received, staleAfter, now));
       continue;
     }
-    voters.push(
-      misconfiguredVoter(name, view, own, voterByCluster.get(view.cluster)) ?? freshVoter(name, view),
-    );
-    if (!voterByCluster.has(view.cluster)) voterByCluster.set(view.cluster, name);
+    const duplicateOf = voterByCluster.get(view.cluster);
+    voters.push(misconfiguredVoter(name, view, own, duplicateOf) ?? freshVoter(name, view));
+    voterByCluster.getOrInsert(view.cluster, name);
   }
   return voters;
 }
