@@ -121,16 +121,12 @@ export async function drainPrimaries(
     for (const { source } of primaries) complete.add(source.claim);
     // A failover does not run the preflight check that refuses this.
     const splits = second === undefined ? [] : describeSplits(members, () => false);
-    recordDoubts(
-      splits.map((split) => `In the source, ${split}. Only one of them keeps its writes`),
-      context,
-    );
+    const doubts = splits.map((split) => `In the source, ${split}. Only one of them keeps its writes`);
+    recordDoubts(doubts, context);
     const replicas = members.filter(({ check: { health } }) => health.role === 'replica' && health.isHealthy);
     if (primary === undefined || second !== undefined || replicas.length === 0) return;
-    const result = await primary.run(
-      'drain',
-      replicas.map(({ line }) => line),
-    );
+    const peers = replicas.map(({ line }) => line);
+    const result = await primary.run('drain', peers);
     if (result?.kind === 'printed') for (const { source } of replicas) complete.add(source.claim);
   };
   await answerWithin(deps.clock, MAX_DRAIN, signal, async (bounded) => {
