@@ -136,12 +136,8 @@ export async function keepPending(
   const { reason, message, waitsFor, retryAfter } = waiting;
   const admitted = condition('Admitted', 'Unknown', reason, message);
   const conditions = withConditions(execution.status.conditions ?? [], [admitted], execution.generation, now);
-  await publish(
-    execution,
-    { phase: 'Pending', message, conditions, ...(waitsFor && { waitsFor }) },
-    deps,
-    signal,
-  );
+  const status = { phase: 'Pending' as const, message, conditions, ...(waitsFor && { waitsFor }) };
+  await publish(execution, status, deps, signal);
   return after(retryAfter);
 }
 
