@@ -111,13 +111,8 @@ export async function observeMember(
   if (status === undefined && (await hasMovedScenario(step, pass, signal)))
     return { kind: 'done', message: `DRExecution ${step.token} moved it, and was deleted` };
   const overtaken = status?.phase === 'Failed' ? undefined : await movedByOthers(step, pass, signal);
-  return (
-    overtaken ?? {
-      kind: 'failed',
-      cause: executionCause(status),
-      message: `DRExecution ${step.token}: ${status?.message ?? 'it was deleted, or another move has failed'}`,
-    }
-  );
+  const message = `DRExecution ${step.token}: ${status?.message ?? 'it was deleted, or another move has failed'}`;
+  return overtaken ?? { kind: 'failed', cause: executionCause(status), message };
 }
 
 /** The scenario's placement outlives the execution. @throws KubeError */
