@@ -18,12 +18,8 @@ export function hasRunningWorkload(point: PointView<'units' | 'objects'>): boole
   return point.manifest.units
     .flatMap(({ objects }) => objects)
     .flatMap((key) => (neverRan.has(key) ? [] : (point.object(key) ?? [])))
-    .some(
-      (object) =>
-        WORKLOAD_KINDS.includes(kindOf(object)) &&
-        kindOf(object) !== 'DaemonSet.apps' &&
-        keepsPodsRunning(object),
-    );
+    .filter((object) => WORKLOAD_KINDS.includes(kindOf(object)) && kindOf(object) !== 'DaemonSet.apps')
+    .some(keepsPodsRunning);
 }
 
 /** A passed check was answered by a Pod. */
