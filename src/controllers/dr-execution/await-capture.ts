@@ -24,7 +24,7 @@ export async function awaitCapture(
   const { spec, status } = execution;
   const scenario = await scenarioOf(execution, deps.objective, signal);
   const now = deps.clock.now();
-  const requestedAt = fromRfc3339(status.startedAt ?? '') ?? now;
+  const requestedAt = fromRfc3339(status.startedAt) ?? now;
   if (spec.control?.cancelled === true) return refuseExecution(execution, CANCELLED, deps, signal);
   if (scenario === undefined)
     return refuseExecution(execution, scenarioNotFound(spec.scenario), deps, signal);

@@ -133,7 +133,7 @@ export function nextStatus(
     ...(report && { report }),
     conditions: withConditions(status.conditions ?? [], [complete], generation, now),
   });
-  const startedAt = fromRfc3339(status.startedAt ?? '') ?? now;
+  const startedAt = fromRfc3339(status.startedAt) ?? now;
   const passedFences = passedFencesOf(execution.object);
   const { mayLackWrites } = status.findings ?? {};
   const facts = { plan, manifest, steps, startedAt, now, passedFences, mayLackWrites, ...observed };

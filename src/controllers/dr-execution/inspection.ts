@@ -245,7 +245,7 @@ export async function offerInspection(
     delivery = inspection.downloads.offer(keyText(execution), offer);
   }
   const now = clock.now();
-  const startedAt = fromRfc3339(status.startedAt ?? '') ?? now;
+  const startedAt = fromRfc3339(status.startedAt) ?? now;
   const { what, problem = 'no client fetched it' } = delivery;
   const state =
     delivery.state === 'offered' && elapsed(startedAt, now) > OFFER_TIMEOUT ? 'failed' : delivery.state;

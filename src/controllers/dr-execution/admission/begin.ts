@@ -81,7 +81,7 @@ export async function beginExecution(
   const { execution } = found;
   const world = await gatherAdmission(execution, { ...deps, objective }, signal);
   const pass = { world, execution, cache, deps };
-  const createdAt = fromRfc3339(execution.object.metadata.creationTimestamp ?? '') ?? world.facts.now;
+  const createdAt = fromRfc3339(execution.object.metadata.creationTimestamp) ?? world.facts.now;
   const age = elapsed(createdAt, world.facts.now);
   const decision = await decideStart(pass, age, signal);
   const now = deps.clock.now();
@@ -288,7 +288,7 @@ function classifyError(error: unknown): Waiting | Refusal {
  */
 function waitIfTransient({ facts }: AdmissionWorld, age: Millis, decision: Decision): Decision {
   if (decision.kind !== 'refused') return decision;
-  const timeout = parseDuration(facts.scenario?.acceptedSpec?.failover.stepTimeout ?? '') ?? 0;
+  const timeout = parseDuration(facts.scenario?.acceptedSpec?.failover.stepTimeout) ?? 0;
   const { rule: reason, message } = decision;
   if (decision.isTemporary === true && age < timeout)
     return { kind: 'waiting', reason, message: `waiting: ${message}`, retryAfter: seconds(1) };

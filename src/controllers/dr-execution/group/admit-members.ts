@@ -104,7 +104,7 @@ async function checkMember(
     if (decision.kind === 'refused')
       return { kind: 'failed', message: `refused (${decision.rule}): ${decision.message}` };
     if (decision.kind === 'waiting') {
-      const timeout = parseDuration(spec?.failover.stepTimeout ?? '') ?? minutes(5);
+      const timeout = parseDuration(spec?.failover.stepTimeout) ?? minutes(5);
       return { kind: age < timeout ? 'waiting' : 'failed', message: decision.message };
     }
     if (spec === undefined) throw new Error('an execution was admitted without an accepted spec');

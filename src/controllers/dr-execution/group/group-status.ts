@@ -42,7 +42,7 @@ export const reportSpecOf = (ofGroup: string, ofScenario: string, spec: DRScenar
 export const awaitsReport = ({ spec, status }: Execution, now: Instant): boolean =>
   spec.group !== undefined &&
   status.evidence?.state === 'Waiting' &&
-  Math.abs(now - (fromRfc3339(status.finishedAt ?? '') ?? 0)) < seconds(30);
+  Math.abs(now - (fromRfc3339(status.finishedAt) ?? 0)) < seconds(30);
 
 const ADMITTED = condition(
   'Admitted',
@@ -192,14 +192,11 @@ function groupReport(members: readonly Member[], startedAt: number, isLossUnknow
     ...results.map(reportedLoss),
     ...(isLossUnknown || results.length === 0 ? [UNKNOWN] : []),
   ]);
-  const endedAt = Math.max(
-    startedAt,
-    ...members.flatMap(({ step }) => fromRfc3339(step.finishedAt ?? '') ?? []),
-  );
+  const endedAt = Math.max(startedAt, ...members.flatMap(({ step }) => fromRfc3339(step.finishedAt) ?? []));
   // Like its members, a failover counts from the verdict.
   const since = (field: 'verdictAt' | 'lastServedAt'): number =>
     endedAt -
-    Math.min(startedAt, ...members.flatMap(({ status }) => fromRfc3339(status?.plan?.[field] ?? '') ?? []));
+    Math.min(startedAt, ...members.flatMap(({ status }) => fromRfc3339(status?.plan?.[field]) ?? []));
   const took = millis(Math.max(since('verdictAt'), ...results.map((one) => one.achievedRtoMillis)));
   const outages = results.flatMap(({ outageMillis }) => outageMillis ?? []);
   const outage = millis(Math.max(took, since('lastServedAt'), ...outages));

@@ -79,7 +79,7 @@ async function failIfTargetLost(
 ): Promise<ReadonlyMap<string, Observation> | undefined> {
   if (!hasTrait(plan, 'canRollBack') || due.length === 0 || !canStillRollBack(steps)) return undefined;
   const { verdict, since, message } = await regionFacts(plan.recoveryRegion, objective, signal);
-  const startedAt = fromRfc3339(execution.status.startedAt ?? '');
+  const startedAt = fromRfc3339(execution.status.startedAt);
   // An earlier verdict remains for `failure.recoverAfter` after the region has returned.
   if (verdict !== 'Failed' || since === undefined || startedAt === undefined || since < startedAt)
     return undefined;

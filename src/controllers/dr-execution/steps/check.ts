@@ -139,7 +139,7 @@ async function checkWithMover(
   const timeout = checkTimeoutOf(restored);
   // As with a script, the time of the check does not count against the step's timeout.
   stepState(cache, step).triedSince = deps.clock.tick();
-  return deps.clock.now() - (fromRfc3339(step.appliedAt ?? '') ?? 0) < (parseDuration(timeout) ?? 0)
+  return deps.clock.now() - (fromRfc3339(step.appliedAt) ?? 0) < (parseDuration(timeout) ?? 0)
     ? { kind: 'waiting', message: state.message }
     : {
         kind: 'failed',

@@ -80,7 +80,7 @@ export async function inRegion(
 function oldestFallbackOf({ execution, plan, acceptedSpec }: ActWorld): Instant | undefined {
   const { spec, status } = execution;
   if (!hasTrait(spec, 'mayUseOlderVolumes') || spec.recoveryPoint !== 'latest') return undefined;
-  const writesEnd = fromRfc3339(plan.lostAt ?? status.startedAt ?? '');
+  const writesEnd = fromRfc3339(plan.lostAt ?? status.startedAt);
   return writesEnd === undefined ? undefined : instant(writesEnd - allowedDataLoss(acceptedSpec));
 }
 

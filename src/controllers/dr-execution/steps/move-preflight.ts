@@ -139,7 +139,7 @@ async function comparePrefills(
   { mover, identity, target, point, world, options }: RestoreContext,
   signal: AbortSignal,
 ): Promise<Observation | undefined> {
-  const since = fromRfc3339(world.execution.status.startedAt ?? '') ?? instant(0);
+  const since = fromRfc3339(world.execution.status.startedAt) ?? instant(0);
   const { volumes, guard } = options;
   const request = { scenario: identity, point, volumes, guard, since, isDryRun: world.isDryRun === true };
   const state = await mover.compareVolumes(request, target, signal);

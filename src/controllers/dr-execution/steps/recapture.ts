@@ -27,7 +27,7 @@ const withoutPoint = (cause: string): Observation => ({
 
 function observeCapture({ step, world: { execution, plan }, cache, deps, age }: StepContext): Observation {
   const [status, now] = [cache.scenario?.status ?? {}, deps.clock.now()];
-  const requestedAt = fromRfc3339(step.startedAt ?? '') ?? now;
+  const requestedAt = fromRfc3339(step.startedAt) ?? now;
   const point = pointSince(requestedAt, status, now);
   if (point !== undefined) return { kind: 'done', message: `${point.name} is verified` };
   if (status.phase === 'Suspended' || status.phase === 'FailedOver')

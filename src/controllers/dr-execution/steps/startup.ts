@@ -54,7 +54,7 @@ export function startContext(
   const memory: StartMemory = (stepState(cache, step).start ??= new Map());
   // A rollback starts the Pods in the source, whose namespaces are not mapped.
   const hooks = step.kind === 'Reopen' ? (plan.hooks ?? []) : hooksIn(plan);
-  const startedAt = fromRfc3339(execution.status.startedAt ?? '');
+  const startedAt = fromRfc3339(execution.status.startedAt);
   const isBesideProduction = step.kind === 'Reopen' || step.kind === 'Withdraw' || isRestore(plan);
   return {
     notBefore:

@@ -88,7 +88,7 @@ async function attend(
     memory,
     nodeStartTime: async (reading) => {
       const facts = await regionFacts(target.name, deps.cachedObjective, reading);
-      return parseDuration(facts.autoscaling?.nodeStartTime ?? '');
+      return parseDuration(facts.autoscaling?.nodeStartTime);
     },
     warn: (warning) => record({ notes: [warning] }),
   };

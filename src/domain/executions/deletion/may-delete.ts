@@ -120,7 +120,7 @@ export const reclaimPolicyOf = (volume: KubeObject): string | undefined =>
   textAt(volume, 'spec', 'persistentVolumeReclaimPolicy');
 
 export const expiryOf = ({ metadata }: KubeObject): Instant | undefined =>
-  fromRfc3339(metadata.annotations?.[DUPLICATE_ANNOTATION] ?? '');
+  fromRfc3339(metadata.annotations?.[DUPLICATE_ANNOTATION]);
 
 /** Whether the volume of a PVC in the region that a move has left has nothing that the application still needs. */
 export function isDuplicate(

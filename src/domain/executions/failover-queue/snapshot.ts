@@ -127,7 +127,7 @@ function isQueued(execution: KubeObject, scenario: KubeObject, verdicts: Verdict
 
 function startOf(execution: KubeObject): readonly (readonly [string, Start])[] {
   const { spec, status } = storedExecution(execution);
-  const startedAt = fromRfc3339(status?.startedAt ?? '');
+  const startedAt = fromRfc3339(status?.startedAt);
   if (startedAt === undefined) return [];
   const isIdle = isEndPhase(phaseOf(execution)) || spec?.control?.paused === true;
   return [[keyOf(execution), { startedAt, progress: isIdle ? undefined : progressOf(execution) }]];

@@ -133,7 +133,7 @@ export function monthlyCost(
   const { objectLock } = store.s3 ?? {};
   // Only the status shows that the bucket has the default lock. Each pack's lock is extended four times a period.
   const isLocked = (objectLock ?? findCondition(status.conditions, 'Immutable')) !== undefined;
-  const period = parseDuration(objectLock?.period ?? '') ?? minutes(DEFAULT_LOCK_HOURS * 60);
+  const period = parseDuration(objectLock?.period) ?? minutes(DEFAULT_LOCK_HOURS * 60);
   const requestsOf = (points: number, bytes: { up: number; down: number }): Requests => {
     const runs = objectLock === undefined ? MONTH / DEFAULT_LOCK_INTERVAL : points;
     const total = (kind: keyof Requests, packs: number): number =>

@@ -17,7 +17,7 @@ export interface ObservedOutage {
 
 export const outageIn = ({ outage }: RegionHealthStatus): ObservedOutage | undefined =>
   outage && {
-    downSince: fromRfc3339(outage.downSince ?? ''),
+    downSince: fromRfc3339(outage.downSince),
     validUntil: fromRfc3339(outage.validUntil) ?? instant(0),
   };
 
