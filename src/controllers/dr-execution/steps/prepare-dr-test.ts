@@ -58,10 +58,8 @@ export async function prepareDrTest(context: RestoreContext, signal: AbortSignal
       message: `${target.name} is not ready: ${joinMessages(unapplied.map(describeUnapplied))}`,
     };
   // Many operators report a resource as ready only once they have connected to its Pods.
-  for (const [resource] of alike(objects.filter(isCustomResource), (one) => [
-    kindOf(one),
-    one.metadata.namespace,
-  ])) {
+  const resources = objects.filter(isCustomResource);
+  for (const [resource] of alike(resources, (one) => [kindOf(one), one.metadata.namespace])) {
     const type = await target.typeFor(resource, signal);
     const platform = await readPlatform(target, { clock: deps.clock, signal });
     for (const { workload } of type === undefined ? [] : controllersOfKind(platform, type))
