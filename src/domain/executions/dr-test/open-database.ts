@@ -21,11 +21,8 @@ export function databaseOn(
   const copies = (manifest.volumes ?? []).filter((one) => isCopied(one) && one.databases !== undefined);
   const [database] = copies.find(({ claim }) => claim === key)?.databases ?? [];
   if (database === undefined) {
-    const known = firstFew(
-      copies.map(({ claim }) => pvcNameFromKey(claim)),
-      10,
-    );
-    return `recovery point ${manifest.name} has no database on ${key}. PVCs with one: ${known || 'none'}. For other software, use kubectl dr test --keep-for 4h`;
+    const known = copies.map(({ claim }) => pvcNameFromKey(claim));
+    return `recovery point ${manifest.name} has no database on ${key}. PVCs with one: ${firstFew(known, 10) || 'none'}. For other software, use kubectl dr test --keep-for 4h`;
   }
   // A member of a cluster may not answer without the others.
   const claims = [key, ...companionsOf([key], copies).map(({ claim }) => claim)];
