@@ -2,14 +2,8 @@
 import { type OperatorReference, referrer } from './reference.ts';
 
 const sources = (...kinds: readonly string[]) => kinds.map((kind) => `${kind}.source.toolkit.fluxcd.io`);
-const CHART_SOURCES = sources(
-  'HelmRepository',
-  'GitRepository',
-  'OCIRepository',
-  'Bucket',
-  'HelmChart',
-  'ExternalArtifact',
-);
+const OTHER_SOURCES = sources('OCIRepository', 'Bucket', 'HelmChart', 'ExternalArtifact');
+const CHART_SOURCES = [...sources('HelmRepository', 'GitRepository'), ...OTHER_SOURCES];
 
 const kustomization = referrer('Kustomization.kustomize.toolkit.fluxcd.io');
 const helmRelease = referrer('HelmRelease.helm.toolkit.fluxcd.io');
@@ -34,14 +28,7 @@ export const deliveryReferences: readonly OperatorReference[] = [
     description: 'A Flux HelmRelease is installed after those that it names.',
   }),
   kustomization('flux-source', 'spec.sourceRef', {
-    to: sources(
-      'GitRepository',
-      'OCIRepository',
-      'Bucket',
-      'HelmRepository',
-      'HelmChart',
-      'ExternalArtifact',
-    ),
+    to: [...sources('GitRepository', 'HelmRepository'), ...OTHER_SOURCES],
     description: 'A Flux Kustomization takes its manifests from a source.',
   }),
   helmRelease('flux-chart-source', 'spec.chart.spec.sourceRef', {
