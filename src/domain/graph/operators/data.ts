@@ -1,29 +1,18 @@
 /** References of data services: CloudNativePG, Strimzi and volume snapshots. */
 import { type OperatorReference, referrer } from './reference.ts';
 
-const cluster = referrer('Cluster.postgresql.cnpg.io');
-const clusterUser = referrer(
-  'Pooler.postgresql.cnpg.io',
-  'ScheduledBackup.postgresql.cnpg.io',
-  'Backup.postgresql.cnpg.io',
-  'Database.postgresql.cnpg.io',
-  'Publication.postgresql.cnpg.io',
-  'Subscription.postgresql.cnpg.io',
-);
-const kafkaResource = referrer(
-  'KafkaTopic.kafka.strimzi.io',
-  'KafkaUser.kafka.strimzi.io',
-  'KafkaRebalance.kafka.strimzi.io',
-);
-const kafkaConnector = referrer('KafkaConnector.kafka.strimzi.io');
-const trustingClient = referrer(
-  'KafkaConnect.kafka.strimzi.io',
-  'KafkaBridge.kafka.strimzi.io',
-  'KafkaMirrorMaker2.kafka.strimzi.io',
-);
-const kafkaClient = referrer('KafkaConnect.kafka.strimzi.io', 'KafkaBridge.kafka.strimzi.io');
-const kafka = referrer('Kafka.kafka.strimzi.io');
-const kafkaNodePool = referrer('KafkaNodePool.kafka.strimzi.io');
+const cnpg = (...kinds: readonly string[]) => referrer(...kinds.map((kind) => `${kind}.postgresql.cnpg.io`));
+const cluster = cnpg('Cluster');
+const clusterUser = cnpg('Pooler', 'ScheduledBackup', 'Backup', 'Database', 'Publication', 'Subscription');
+
+const strimzi = (...kinds: readonly string[]) => referrer(...kinds.map((kind) => `${kind}.kafka.strimzi.io`));
+const kafkaResource = strimzi('KafkaTopic', 'KafkaUser', 'KafkaRebalance');
+const kafkaConnector = strimzi('KafkaConnector');
+const trustingClient = strimzi('KafkaConnect', 'KafkaBridge', 'KafkaMirrorMaker2');
+const kafkaClient = strimzi('KafkaConnect', 'KafkaBridge');
+const kafka = strimzi('Kafka');
+const kafkaNodePool = strimzi('KafkaNodePool');
+
 const volumeSnapshot = referrer('VolumeSnapshot.snapshot.storage.k8s.io');
 
 export const dataReferences: readonly OperatorReference[] = [

@@ -1,15 +1,12 @@
 /** References of monitoring and autoscaling resources: the Prometheus operator, KEDA and the VerticalPodAutoscaler. */
 import { type OperatorReference, referrer } from './reference.ts';
 
-const prometheus = referrer('Prometheus.monitoring.coreos.com');
-const workload = referrer(
-  'Prometheus.monitoring.coreos.com',
-  'PrometheusAgent.monitoring.coreos.com',
-  'Alertmanager.monitoring.coreos.com',
-  'ThanosRuler.monitoring.coreos.com',
-);
-const alertmanager = referrer('Alertmanager.monitoring.coreos.com');
-const serviceMonitor = referrer('ServiceMonitor.monitoring.coreos.com');
+const monitoring = (...kinds: readonly string[]) =>
+  referrer(...kinds.map((kind) => `${kind}.monitoring.coreos.com`));
+const prometheus = monitoring('Prometheus');
+const workload = monitoring('Prometheus', 'PrometheusAgent', 'Alertmanager', 'ThanosRuler');
+const alertmanager = monitoring('Alertmanager');
+const serviceMonitor = monitoring('ServiceMonitor');
 const scaledObject = referrer('ScaledObject.keda.sh');
 const scaled = referrer('ScaledObject.keda.sh', 'ScaledJob.keda.sh');
 const triggerAuthentication = referrer('TriggerAuthentication.keda.sh');

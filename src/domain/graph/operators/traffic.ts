@@ -1,17 +1,13 @@
 /** References of Gateway API resources (classes, gateways and routes) and of Traefik. */
 import { type OperatorReference, referrer } from './reference.ts';
 
-const gateway = referrer('Gateway.gateway.networking.k8s.io');
-const gatewayClass = referrer('GatewayClass.gateway.networking.k8s.io');
-const route = referrer(
-  'HTTPRoute.gateway.networking.k8s.io',
-  'GRPCRoute.gateway.networking.k8s.io',
-  'TLSRoute.gateway.networking.k8s.io',
-  'TCPRoute.gateway.networking.k8s.io',
-  'UDPRoute.gateway.networking.k8s.io',
-);
-const requestRoute = referrer('HTTPRoute.gateway.networking.k8s.io', 'GRPCRoute.gateway.networking.k8s.io');
-const backendTLSPolicy = referrer('BackendTLSPolicy.gateway.networking.k8s.io');
+const gatewayApi = (...kinds: readonly string[]) =>
+  referrer(...kinds.map((kind) => `${kind}.gateway.networking.k8s.io`));
+const gateway = gatewayApi('Gateway');
+const gatewayClass = gatewayApi('GatewayClass');
+const route = gatewayApi('HTTPRoute', 'GRPCRoute', 'TLSRoute', 'TCPRoute', 'UDPRoute');
+const requestRoute = gatewayApi('HTTPRoute', 'GRPCRoute');
+const backendTLSPolicy = gatewayApi('BackendTLSPolicy');
 
 export const trafficReferences: readonly OperatorReference[] = [
   gateway('gateway-class', 'spec.gatewayClassName', {
