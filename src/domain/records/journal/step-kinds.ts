@@ -34,6 +34,12 @@ const after =
   (_, candidates) =>
     candidates.filter(({ kind }) => kinds.includes(kind));
 
+/** Returns the steps that restore the application and those of the `other` kinds, except the units that are aside. */
+function restoreSteps(candidates: Steps, ...other: readonly StepKind[]): Steps {
+  const kinds: readonly StepKind[] = ['Prepare', ...BEFORE_RESTORE, 'Promote', 'Restore', ...other];
+  return candidates.filter(({ kind, aside }) => kinds.includes(kind) && !aside);
+}
+
 export const STEP_KINDS: Readonly<Record<StepKind, StepFacts>> = {
   Prepare: { id: 'prepare', doing: 'preparing', needs: () => [] },
   Suspend: { id: 'suspend', doing: 'suspending deployers', needs: after('Prepare') },
@@ -95,12 +101,7 @@ export const STEP_KINDS: Readonly<Record<StepKind, StepFacts>> = {
   Verify: {
     id: 'verify',
     doing: 'comparing the application with the source',
-    needs: (_, candidates) =>
-      candidates.filter(
-        ({ kind, aside }) =>
-          ['Prepare', ...BEFORE_RESTORE, 'Promote', 'Clone', 'Restore', 'Swap', 'Start'].includes(kind) &&
-          !aside,
-      ),
+    needs: (_, candidates) => restoreSteps(candidates, 'Clone', 'Swap', 'Start'),
   },
   VerifyData: { id: 'verify-data', doing: 'checking the databases', needs: listedNeeds },
   Recapture: {
@@ -114,13 +115,7 @@ export const STEP_KINDS: Readonly<Record<StepKind, StepFacts>> = {
     limit: 'dns',
     // A record with an unknown backend, as in every planned move, waits for all long-running units and checks.
     needs: (step, candidates) =>
-      step.needs === undefined
-        ? candidates.filter(
-            ({ kind, aside }) =>
-              ['Prepare', ...BEFORE_RESTORE, 'Promote', 'Restore', 'Verify', 'Check'].includes(kind) &&
-              !aside,
-          )
-        : listedNeeds(step, candidates),
+      step.needs === undefined ? restoreSteps(candidates, 'Verify', 'Check') : listedNeeds(step, candidates),
   },
   Check: {
     id: 'check/',
