@@ -3,6 +3,7 @@
 import { definedFields } from '../../../api/fields.ts';
 import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import type { Control } from '../../../api/v1alpha1/dr-execution-control.ts';
+import type { Unparsed } from '../../../api/v1alpha1/stored.ts';
 import { type Instant, toRfc3339 } from '../../base/time.ts';
 import { PREPARE, STEP_KINDS } from './step-kinds.ts';
 
@@ -37,7 +38,8 @@ export const maySkip = ({ kind, optional }: Pick<StepStatus, 'kind' | 'optional'
     'Scenario',
   ].includes(kind);
 
-export const isOpen = ({ phase }: StepStatus): boolean => phase === 'Pending' || phase === 'Running';
+export const isOpen = ({ phase }: Unparsed<Pick<StepStatus, 'phase'>>): boolean =>
+  phase === 'Pending' || phase === 'Running';
 export const isUnsuccessful = (step: StepStatus): boolean =>
   (step.phase === 'Failed' || step.phase === 'Skipped') && !isWaived(step);
 

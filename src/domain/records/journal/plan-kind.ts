@@ -1,6 +1,7 @@
 /** Classifies an execution by its request or its stored plan, and lists the traits of each kind. Pure. */
 import type { DRExecutionSpec, DRExecutionStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import { type StoredExecution } from '../../../api/v1alpha1/stored.ts';
+import { isOpen } from './control.ts';
 
 export type ExecutionPlan = NonNullable<DRExecutionStatus['plan']>;
 
@@ -128,10 +129,4 @@ export const awaitsCutover = (
 ): boolean =>
   plan?.namesOnRequest === true &&
   control?.moveNames !== true &&
-  steps.every(
-    ({ kind, phase }) =>
-      kind === 'DNS' ||
-      kind === 'Resume' ||
-      kind === 'Report' ||
-      (phase !== 'Pending' && phase !== 'Running'),
-  );
+  steps.filter(isOpen).every(({ kind }) => kind === 'DNS' || kind === 'Resume' || kind === 'Report');

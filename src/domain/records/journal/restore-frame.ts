@@ -8,6 +8,7 @@
  */
 import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { StoredExecution } from '../../../api/v1alpha1/stored.ts';
+import { isOpen } from './control.ts';
 import type { StepKind } from './step-kinds.ts';
 
 type Execution = Pick<StoredExecution, 'spec' | 'status'>;
@@ -20,9 +21,7 @@ export function isHalfRestored({ spec, status: { phase, steps = [] } = {} }: Exe
   const changes = steps.filter(({ kind }) => CHANGING.includes(kind));
   return (
     changes.some(({ startedAt }) => startedAt !== undefined) &&
-    [...changes, ...steps.filter(({ kind }) => kind === 'Start' || kind === 'Verify')].some(
-      (step) => step.phase === 'Pending' || step.phase === 'Running',
-    )
+    [...changes, ...steps.filter(({ kind }) => kind === 'Start' || kind === 'Verify')].some(isOpen)
   );
 }
 
