@@ -158,9 +158,8 @@ function withoutCurrentPoint({ scenario }: ScenarioFacts): Assessment {
 
 /** A failover that started before this outage is unrelated to it. */
 function failedFailoverOf({ active, failed }: ScenarioFacts): ScenarioFacts['failed'] {
-  const [lost, started] = [active?.status.failingSince, failed?.status.startedAt].map((time = '') =>
-    fromRfc3339(time),
-  );
+  const lost = fromRfc3339(active?.status.failingSince);
+  const started = fromRfc3339(failed?.status.startedAt);
   const isRelated = lost !== undefined && started !== undefined && elapsed(lost, started) >= 0;
   return failed?.spec.kind === 'Failover' && isRelated ? failed : undefined;
 }

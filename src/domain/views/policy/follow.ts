@@ -69,9 +69,8 @@ export function isCreatedDuring(
   following: Following | undefined,
   { createdAt }: Pick<SourceNamespace, 'createdAt'>,
 ): boolean {
-  const [since = Infinity, until = Infinity] = [following?.since ?? '', following?.until ?? ''].map(
-    fromRfc3339,
-  );
+  const since = fromRfc3339(following?.since) ?? Infinity;
+  const until = fromRfc3339(following?.until) ?? Infinity;
   return createdAt !== undefined && createdAt >= since && createdAt <= until;
 }
 

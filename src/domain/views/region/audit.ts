@@ -124,9 +124,7 @@ export function rpoOver(
 }
 
 export function pointExpiry({ recoveryPoint, acceptedSpec }: DRScenarioStatus): Instant | undefined {
-  const [asOf, rpo] = [
-    recoveryPoint && currentAsOf(recoveryPoint),
-    parseDuration(acceptedSpec?.objectives.rpo),
-  ];
+  const asOf = recoveryPoint && currentAsOf(recoveryPoint);
+  const rpo = parseDuration(acceptedSpec?.objectives.rpo);
   return asOf === undefined || rpo === undefined ? undefined : laterBy(asOf, rpo);
 }
