@@ -1,5 +1,5 @@
 /** The facts about each application of a region that an auditor asks for. Pure. */
-import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
+import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import { MAX_BREACHES, type RpoHistory } from '../../../api/v1alpha1/dr-scenario-region.ts';
 import { sumOf } from '../../base/quantity.ts';
 import {
@@ -22,17 +22,6 @@ import {
 } from '../../records/scenario/facts.ts';
 import { problemsOf } from '../overview/assess.ts';
 
-interface AuditedScenario extends Pick<DRScenarioSpec, 'objectives'> {
-  readonly key: string;
-  readonly namespaces: readonly string[];
-  readonly phase: string;
-  /** The part of the period that the record covers. */
-  readonly observedMillis: Millis;
-  readonly rpoMissedMillis: Millis;
-  readonly lastPassedTest: DRScenarioStatus['proven'];
-  readonly findings: readonly string[];
-}
-
 export type Audit = ReturnType<typeof auditOf>;
 
 export function auditOf(region: string, facts: OverviewFacts, from: Instant) {
@@ -44,7 +33,7 @@ export function auditOf(region: string, facts: OverviewFacts, from: Instant) {
   return { region, from: toRfc3339(from), to: toRfc3339(now), scenarios: results };
 }
 
-function audited(facts: ScenarioFacts, from: Instant): AuditedScenario {
+function audited(facts: ScenarioFacts, from: Instant) {
   const { scenario, now } = facts;
   const problems = problemsOf(facts);
   const { phase = 'Pending', rpoHistory, proven } = scenario.status;
@@ -59,6 +48,7 @@ function audited(facts: ScenarioFacts, from: Instant): AuditedScenario {
     namespaces: resources.namespaces,
     objectives,
     phase: phase === 'Protected' && problems.some(({ isRisk }) => isRisk) ? 'AtRisk' : phase,
+    /** The part of the period that the record covers. */
     observedMillis: observed,
     rpoMissedMillis: missed,
     lastPassedTest: proven,
