@@ -18,6 +18,7 @@ import {
   defineRule,
   type FoundReference,
   inSameNamespace,
+  namedAt,
   type Rule,
   referenceByKey,
 } from './rule.ts';
@@ -153,16 +154,11 @@ function accountSecrets(
   list: 'secrets' | 'imagePullSecrets',
   inventory: Inventory,
 ): readonly FoundReference[] {
-  return arrayAt(account, list).flatMap((listed, index) =>
-    inSameNamespace(account, { kind: 'Secret', name: at(listed, 'name') }, `${list}[${index}].name`).map(
-      (reference) => {
-        const secret = inventory.objects.get(refKey(reference.to));
-        return secret === undefined || isAccountToken(secret)
-          ? { ...reference, only: 'search' as const }
-          : reference;
-      },
-    ),
-  );
+  const listedBy = namedAt(`${list}[*].name`, 'Secret');
+  return listedBy(account).map((reference) => {
+    const secret = inventory.objects.get(refKey(reference.to));
+    return secret === undefined || isAccountToken(secret) ? { ...reference, only: 'search' } : reference;
+  });
 }
 
 const rolesByLabel = perInventory((inventory) => {
