@@ -3,7 +3,7 @@
 import { arrayAt, at, fieldsAt, numberAt, textAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import { DATA_VOLUME, isStarted, runStrategyOf, VM } from '../../objects/kubevirt/kinds.ts';
-import { conditionOf } from '../../objects/status.ts';
+import { conditionOf, readCondition } from '../../objects/status.ts';
 import { storageClassOf } from '../../objects/storage-class.ts';
 import { WEBHOOK_KINDS } from '../infer/extension.ts';
 import { KAFKA_NODE_POOL } from '../operators/state.ts';
@@ -11,16 +11,7 @@ import { isAccountToken } from '../selection/account-token.ts';
 import type { ReadinessRule } from '../types.ts';
 import { daemonSet, deployment, replicaSet, statefulSet } from './replicas.ts';
 import { describeMissingSignal } from './signals.ts';
-import {
-  awaitObservedGeneration,
-  describeCondition,
-  failed,
-  isCurrentlyTrue,
-  isStale,
-  NOT_OBSERVED_MESSAGE,
-  progressing,
-  ready,
-} from './verdict.ts';
+import { describeCondition, failed, isStale, NOT_OBSERVED_MESSAGE, progressing, ready } from './verdict.ts';
 
 export const INGRESS = 'Ingress.networking.k8s.io';
 
@@ -231,21 +222,16 @@ export const kindReadiness: readonly KindReadiness[] = [
 export const customResource: ReadinessRule = (object, context) => {
   const stalled = conditionOf(object, 'Stalled');
   if (stalled?.status === 'True') return failed(describeCondition(stalled, 'its controller reports Stalled'));
-  const unobserved =
-    numberAt(object, 'status', 'observedGeneration') === undefined
-      ? undefined
-      : awaitObservedGeneration(object);
   const missingSignal = describeMissingSignal(object, context.shown(objectKey(object)));
-  if (unobserved !== undefined) return progressing(missingSignal ?? NOT_OBSERVED_MESSAGE);
+  if (isStale(readCondition(object['status']), object))
+    return progressing(missingSignal ?? NOT_OBSERVED_MESSAGE);
   const reconciling = conditionOf(object, 'Reconciling');
   if (reconciling?.status === 'True')
     return progressing(describeCondition(reconciling, 'its controller is still reconciling it'));
   const condition = conditionOf(object, 'Ready') ?? conditionOf(object, 'Available');
-  if (condition !== undefined && !isCurrentlyTrue(condition, object)) {
-    return progressing(
-      isStale(condition, object) ? NOT_OBSERVED_MESSAGE : describeCondition(condition, 'not ready yet'),
-    );
-  }
+  if (condition !== undefined && isStale(condition, object)) return progressing(NOT_OBSERVED_MESSAGE);
+  if (condition !== undefined && condition.status !== 'True')
+    return progressing(describeCondition(condition, 'not ready yet'));
   return missingSignal === undefined ? ready : progressing(missingSignal);
 };
 

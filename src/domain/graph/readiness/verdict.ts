@@ -8,7 +8,7 @@ export const ready: Readiness = { kind: 'ready' };
 export const progressing = (message: string): Readiness => ({ kind: 'progressing', message });
 export const failed = (message: string): Readiness => ({ kind: 'failed', message });
 
-/** Whether a condition refers to an older generation. One without `observedGeneration` is never stale. */
+/** Whether a condition or status refers to an older generation. One without `observedGeneration` is never stale. */
 export const isStale = ({ observedGeneration }: StatusCondition, { metadata }: KubeObject): boolean =>
   observedGeneration !== undefined && observedGeneration < (metadata.generation ?? 0);
 
