@@ -17,7 +17,7 @@ import { hasReadiness } from '../readiness.ts';
 import { NAMESPACE_RULE, type ObjectEdge } from '../types.ts';
 import { isByUserRule } from '../user-rules/apply.ts';
 import { EXPLICIT_RULE } from './explicit-edges.ts';
-import { cyclesAmong, needsBetween } from './topology.ts';
+import { cyclesAmong, type Needs, needsBetween } from './topology.ts';
 
 /** Maps each object key to its unit ID, which is the key of the unit's main object. */
 export type Grouping = ReadonlyMap<string, string>;
@@ -40,21 +40,21 @@ export function groupObjects(
   for (const [key, object] of inventory.objects) {
     if (withRule.has(key) || needsOwnUnit(object)) unitOf.set(key, key);
   }
-  const neighbours = neighboursOf(edges, withRule);
+  const { dependants, served, apart } = neighboursOf(edges, withRule);
   const unitsOf = (keys: readonly string[] = []) => keys.map((key) => unitOf.get(key));
   const assign = (key: string, unit: string) => {
     // If the user wants one object to be ready before another, they must be in different units.
-    const isApart = unitsOf(neighbours.apart.get(key)).includes(unit);
+    const isApart = unitsOf(apart.get(key)).includes(unit);
     unitOf.set(key, isApart ? key : unit);
   };
   // Services are assigned first, because the unit of an Ingress follows from theirs.
   const rank = (key: string): number => (key.startsWith('Service/') ? 0 : 1);
   for (const key of infer ? order.toSorted((a, b) => rank(a) - rank(b)) : []) {
-    const unit = withRule.has(key) ? undefined : commonUnit(unitsOf(servedBy(key, inventory, neighbours)));
+    const unit = withRule.has(key) ? undefined : commonUnit(unitsOf(servedBy(key, inventory, served)));
     if (unit !== undefined) assign(key, unit);
   }
   for (const key of order.toReversed()) {
-    if (!unitOf.has(key)) assign(key, commonUnit(unitsOf(neighbours.dependants.get(key))) ?? key);
+    if (!unitOf.has(key)) assign(key, commonUnit(unitsOf(dependants.get(key))) ?? key);
   }
   return unitOf;
 }
@@ -71,7 +71,7 @@ function needsOwnUnit(object: KubeObject): boolean {
 }
 
 /** The keys of the objects that an object serves, if it is of such a kind. */
-function servedBy(key: string, inventory: Inventory, { served }: Neighbours): readonly string[] {
+function servedBy(key: string, inventory: Inventory, served: Needs): readonly string[] {
   const object = inventory.objects.get(key);
   if (object === undefined) return [];
   if (kindOf(object) === 'Service') return inventory.workloadsBehind(key);
@@ -80,17 +80,11 @@ function servedBy(key: string, inventory: Inventory, { served }: Neighbours): re
   return readinessSignalsOf(object).length > 0 ? [] : (served.get(key) ?? []);
 }
 
-interface Neighbours {
+function neighboursOf(edges: readonly ObjectEdge[], withRule: ReadonlySet<string>) {
   /** The objects that depend on each object. */
-  readonly dependants: ReadonlyMap<string, readonly string[]>;
-  readonly served: ReadonlyMap<string, readonly string[]>;
-  /** The objects that must be in a different unit, because the user wants one to be ready before the other. */
-  readonly apart: ReadonlyMap<string, readonly string[]>;
-}
-
-function neighboursOf(edges: readonly ObjectEdge[], withRule: ReadonlySet<string>): Neighbours {
   const dependants = new Map<string, string[]>();
   const served = new Map<string, string[]>();
+  /** The objects that must be in a different unit, because the user wants one to be ready before the other. */
   const apart = new Map<string, string[]>();
   for (const edge of edges) {
     const { from, to, rule } = edge;
