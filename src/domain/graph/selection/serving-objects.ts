@@ -24,18 +24,14 @@ import { sliceOwner } from '../infer/network.ts';
 import { inferenceRules } from '../infer/rules.ts';
 import { hasOrdinal, parsePvcName, pvcPrefixes } from '../infer/storage.ts';
 import { ruleMatchesOf } from '../references.ts';
-import type { Certainty } from '../types.ts';
+import type { ObjectEdge } from '../types.ts';
 import { isAddedPermission, isSuppliedObject } from './added-permissions.ts';
 
-/** A candidate that belongs with the known objects, and the known object that it serves. */
-export interface Served {
+/** A candidate that belongs with the known objects, and the known object that it serves through its `field`. */
+export interface Served extends Pick<ObjectEdge, 'rule' | 'field' | 'certainty'> {
   readonly object: KubeObject;
   /** The refKey of the known object. */
   readonly by: string;
-  readonly rule: string;
-  /** The candidate's field that links the two. */
-  readonly field: string;
-  readonly certainty: Certainty;
 }
 
 /**

@@ -31,10 +31,8 @@ export interface RuleFinding {
 }
 
 /** The rule and object that a finding refers to. */
-export interface FindingLocation {
+export interface FindingLocation extends Pick<RuleFinding, 'rule' | 'object'> {
   readonly list: RuleList;
-  readonly rule: string;
-  readonly object: string;
 }
 
 const finding = (
