@@ -57,14 +57,13 @@ function nameResolver(
     const named = parseObjectName(text, lookup);
     const unknown = { kind: 'unknown-edge', key: text } as const;
     if (named === undefined) return unknown;
-    const matchesName = (ref: ObjectRef) => named.matches(ref);
-    const candidates = (objects.get(named.name) ?? []).filter(matchesName);
+    const candidates = (objects.get(named.name) ?? []).filter(named.matches);
     // The core group wins: `Service/shop/web` is the core Service even where another API has a kind of that name.
     const core = candidates.filter(({ group }) => group === '');
     const [only, ...others] = core.length === 1 ? core : candidates;
     if (only !== undefined && others.length === 0) return { kind: 'object', key: refKey(only) };
     if (only !== undefined) return { ...unknown, candidates: candidates.map(refKey).toSorted(compareText) };
-    return (absent.get(named.name) ?? []).some(matchesName) ? { kind: 'left-out' } : unknown;
+    return (absent.get(named.name) ?? []).some(named.matches) ? { kind: 'left-out' } : unknown;
   };
 }
 

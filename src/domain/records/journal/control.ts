@@ -43,8 +43,6 @@ export const isOpen = ({ phase }: Unparsed<Pick<StepStatus, 'phase'>>): boolean 
 export const isUnsuccessful = (step: StepStatus): boolean =>
   (step.phase === 'Failed' || step.phase === 'Skipped') && !isWaived(step);
 
-const isBlockedByDependency = (step: StepStatus): boolean => step.reason === 'DependencyNotMet';
-
 export function applyControl(
   steps: readonly StepStatus[],
   { cancelled, skip = [], isRetry = false }: Request,
@@ -62,7 +60,7 @@ export function applyControl(
     if (isSkipRequested(step)) return skipOnRequest(step, comments.get(step.id) ?? '', finishedAt);
     // A retry also repeats `prepare`, because the conflicts may have changed.
     const isRetried = mayRetry && (isUnsuccessful(step) || step.id === PREPARE);
-    return isRetried || (isFreed && isBlockedByDependency(step)) ? resetStep(step) : step;
+    return isRetried || (isFreed && step.reason === 'DependencyNotMet') ? resetStep(step) : step;
   });
 }
 
