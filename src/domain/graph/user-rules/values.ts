@@ -96,12 +96,8 @@ export function compare(a: unknown, b: unknown, meter: Meter): number | Failure 
 
 /** Returns what a macro iterates over: the items of a list or the keys of a map. All are charged up front. */
 export function itemsOf(value: unknown, meter: Meter): readonly unknown[] | Failure {
-  if (isList(value)) {
-    meter.spend(value.length);
-    return value;
-  }
-  if (!isFields(value)) return new Failure(`${describeType(value)} is not a list or a map`);
-  const keys = Object.keys(value);
-  meter.spend(keys.length);
-  return keys;
+  const items = isFields(value) ? Object.keys(value) : value;
+  if (!isList(items)) return new Failure(`${describeType(value)} is not a list or a map`);
+  meter.spend(items.length);
+  return items;
 }
