@@ -46,8 +46,6 @@ const USER_MANAGER_PREFIXES: readonly string[] = [
   'argocd',
   'argo-cd',
   'flux',
-  'helm-controller',
-  'kustomize-controller',
   'fleet',
   'fleetagent',
   'terraform',
@@ -87,7 +85,7 @@ const USER_MANAGER_PREFIXES: readonly string[] = [
   'unknown',
 ];
 
-/** Matches a prefix that is not followed by a letter: `kubectl-create`, `Helm`, `argocd-controller`. */
+/** Matches a prefix that is not followed by a letter: `kubectl-create`, `Helm`, `kustomize-controller`. */
 const USER_MANAGER = new RegExp(`^(${USER_MANAGER_PREFIXES.join('|')})([^a-z]|$)`, 'i');
 
 export const isUserManager = (manager: string): boolean => USER_MANAGER.test(manager);
