@@ -44,17 +44,16 @@ export function instanceStateOf(vm: KubeObject, facts: InstanceFacts): InstanceS
     const mac = textAt(status, 'mac') || known.get(name);
     return mac === undefined || textAt(declared, 'macAddress') ? [] : [[name, mac] as const];
   });
-  const firmware = (field: 'uuid' | 'serial'): InstanceState => {
+  const firmware = (field: 'uuid' | 'serial'): string | undefined => {
     const value = textAt(instance, 'spec', 'domain', 'firmware', field) || before?.[field];
-    return value === undefined || textAt(vm, ...DOMAIN, 'firmware', field) ? {} : { [field]: value };
+    return textAt(vm, ...DOMAIN, 'firmware', field) ? undefined : value;
   };
-  const running = isRunning(vm, facts);
-  const state = {
-    ...(addresses.length === 0 ? {} : { macAddresses: Object.fromEntries(addresses) }),
-    ...firmware('uuid'),
-    ...firmware('serial'),
-    ...(running === undefined ? {} : { running }),
-  };
+  const state = definedFields({
+    macAddresses: addresses.length === 0 ? undefined : Object.fromEntries(addresses),
+    uuid: firmware('uuid'),
+    serial: firmware('serial'),
+    running: isRunning(vm, facts),
+  });
   return Object.keys(state).length === 0 ? undefined : state;
 }
 
