@@ -13,8 +13,6 @@ export type ExplicitEdge = DRScenarioSpec['dependencies']['edges'][number];
 
 export const EXPLICIT_RULE = 'explicit';
 
-export type ExplicitEdges = { readonly kind: 'edges'; readonly edges: readonly ObjectEdge[] } | UnknownEdge;
-
 /**
  * An edge that names an excluded object (a completed Job, a generated Pod) is already satisfied and is skipped.
  * The first name that matches no object, or several, is returned as an `unknown-edge` result.
@@ -26,7 +24,7 @@ export function explicitEdges(
   keys: Iterable<string>,
   leftOut: readonly LeftOut[],
   lookup: KindLookup = NO_LOOKUP,
-): ExplicitEdges {
+): { readonly kind: 'edges'; readonly edges: readonly ObjectEdge[] } | UnknownEdge {
   const find = nameResolver(keys, leftOut, lookup);
   const edges: ObjectEdge[] = [];
   for (const [index, edge] of specified.entries()) {

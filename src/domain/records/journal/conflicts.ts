@@ -27,13 +27,10 @@ export interface Conflicts {
   readonly held: ReadonlyMap<string, string>;
 }
 
-/** The recovery point, transformed for the recovery region. */
-export type ConflictingPoint = PointView<'units'>;
-
-/** @param target name of the recovery region */
+/** @param point transformed for the recovery region, whose name is `target` */
 export function conflictsOf(
   conflicts: readonly PermanentConflict[],
-  point: ConflictingPoint,
+  point: PointView<'units'>,
   target: string,
 ): Conflicts {
   const messages = new Map(conflicts.map(({ key, message }) => [key, message]));
