@@ -1,6 +1,5 @@
 /** Predicts whether an application returns from a recovery point, and on what evidence. Pure. */
 
-import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { FindingReason } from '../../../api/v1alpha1/dr-scenario-feasibility.ts';
 import type { PointStatus } from '../../../api/v1alpha1/dr-scenario-points.ts';
 import { counted } from '../../base/first-few.ts';
@@ -126,14 +125,13 @@ function whyUnchecked(facts: ScenarioFacts): string | undefined {
 
 function testEvidence(facts: ScenarioFacts, point: PointStatus): Prediction {
   const { proven } = facts.scenario.status;
-  const spec = orientedSpecOf(facts.scenario);
   const condition = conditionOf(facts, 'Proven');
   if (hasReason(condition, 'ProofFailed'))
     return { outcome: 'Uncertain', basis: `its last DR test failed: ${condition?.message}` };
   if (facts.now - Date.parse(proven?.at ?? '') > MAX_DR_TEST_AGE)
     return { outcome: 'Expected', basis: 'its DR test is overdue' };
   const gap =
-    condition?.status === 'True' ? whyNotCovered(proven, point, spec) : (condition?.message ?? NEVER_TESTED);
+    condition?.status === 'True' ? whyNotCovered(facts, point) : (condition?.message ?? NEVER_TESTED);
   return gap === undefined
     ? { outcome: 'Tested', basis: `the same objects passed a DR test at ${proven?.at}` }
     : { outcome: 'Expected', basis: gap };
@@ -142,17 +140,14 @@ function testEvidence(facts: ScenarioFacts, point: PointStatus): Prediction {
 const NEVER_TESTED = 'no DR test has passed yet';
 
 /** @returns undefined if the last passed test had all objects of the point, transformed in the same way */
-function whyNotCovered(
-  proven: DRScenarioStatus['proven'],
-  point: PointStatus | undefined,
-  spec: DRScenarioSpec,
-): string | undefined {
-  if (proven === undefined || point === undefined) return NEVER_TESTED;
+function whyNotCovered({ scenario }: ScenarioFacts, point: PointStatus): string | undefined {
+  const { proven } = scenario.status;
+  if (proven === undefined) return NEVER_TESTED;
   const { objectsDigest, omitted, recoveryPoint: name } = proven;
   if (objectsDigest === undefined) return 'its last DR test did not record what it left out';
   if (!hasSameObjects(point, { name, objectsDigest }))
     return 'its objects differ from those of its last DR test';
-  if (proven.transformsChecksum !== transformsChecksumOf(spec))
+  if (proven.transformsChecksum !== transformsChecksumOf(orientedSpecOf(scenario)))
     return 'its transforms have changed since its last DR test';
   return omitted && `its DR test passed, but left out ${omitted}`;
 }
