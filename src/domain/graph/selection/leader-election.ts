@@ -4,7 +4,7 @@
  * that also holds configuration is copied without the election state.
  */
 import { arrayAt, fieldsAt, omit, textAt } from '../../../api/fields.ts';
-import type { KubeObject } from '../../../api/object.ts';
+import { type KubeObject, withMetadata } from '../../../api/object.ts';
 import { kindOf } from '../../objects/kinds.ts';
 import { isScheduled } from '../../objects/status.ts';
 
@@ -59,8 +59,7 @@ function isSpringElection(object: KubeObject): boolean {
 export function withoutElection(object: KubeObject): KubeObject {
   const { annotations = {} } = object.metadata;
   if (annotations[PATRONI_SETTINGS] === undefined || !isPatroniObject(object)) return object;
-  const kept = omit(annotations, [...PATRONI_ANNOTATIONS]);
-  return { ...object, metadata: { ...object.metadata, annotations: kept } };
+  return withMetadata(object, { annotations: omit(annotations, [...PATRONI_ANNOTATIONS]) });
 }
 
 /**
