@@ -125,17 +125,14 @@ export function classifyDnsRecord(facts: DnsRecordFacts): DnsRecordCheck {
   const answers = classifyAnswers(desired, views, hosts);
   const { message } = answers;
   if (!views.some(({ reply }) => isDefiniteReply(reply))) return { hostname, state: 'unclear', message };
-  if (answers.kind === 'differs') {
-    const why = explainUnswitchedRecord(claims, resource, answerOf(views));
+  const why = explainUnswitchedRecord(claims, resource, answerOf(views));
+  if (answers.kind === 'differs')
     return { hostname, state: 'not-served', message: `${message}; ${why}${shortTtlNote(desired)}` };
-  }
   const mixed = aliasProblem(facts);
   if (mixed !== undefined) return { hostname, ...mixed };
   const [claim] = claims;
-  if (claim !== undefined && claims.every((ownership) => ownership.resource !== resource)) {
-    const why = explainUnswitchedRecord(claims, resource, answerOf(views));
+  if (claim !== undefined && claims.every((ownership) => ownership.resource !== resource))
     return { hostname, state: 'unclear', message: `${hostname} resolves as published, but ${why}` };
-  }
   if (claim === undefined && facts.ownership.registry !== 'Other')
     return { hostname, state: 'not-owned', message: describeUnowned(facts) };
   // A shorter TTL may come from a cache, and an ALIAS has the TTL of its target.
