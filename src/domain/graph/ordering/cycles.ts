@@ -160,17 +160,16 @@ function overriddenIn(inside: readonly ObjectEdge[]): Overridden | Cycle | undef
   const by = inside.find(isUserEdge);
   if (by === undefined) return undefined;
   const path = pathBetween(by.to, by.from, needsOf(inside), () => true);
-  const steps = path
-    .slice(1)
-    .map((to, index) => inside.filter((edge) => edge.from === path[index] && edge.to === to));
-  const edges = steps.findLast((step) => !step.some((edge) => fixed.includes(edge)));
+  const edges = edgesAlong(path, inside).findLast((step) => !step.some((edge) => fixed.includes(edge)));
   return edges && { kind: 'overridden', edges, by };
 }
 
 function cycleAmong(part: readonly string[], edges: readonly ObjectEdge[]): Cycle {
   const path = cycleIn(part, needsOf(edges));
-  const because = path
-    .slice(1)
-    .flatMap((to, index) => edges.find((edge) => edge.from === path[index] && edge.to === to) ?? []);
+  const because = edgesAlong(path, edges).flatMap((step) => step.slice(0, 1));
   return { kind: 'cycle', path, because };
 }
+
+/** Returns the edges of each step of a path. */
+const edgesAlong = (path: readonly string[], edges: readonly ObjectEdge[]): readonly ObjectEdge[][] =>
+  path.slice(1).map((to, index) => edges.filter((edge) => edge.from === path[index] && edge.to === to));
