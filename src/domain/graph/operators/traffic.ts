@@ -50,9 +50,8 @@ export const trafficReferences: readonly OperatorReference[] = [
 ];
 
 const GROUPS = ['traefik.io', 'traefik.containo.us'] as const;
-const ROUTES = ['IngressRoute', 'IngressRouteTCP', 'IngressRouteUDP'] as const;
 
-const anyRoute = referrer(...ROUTES);
+const anyRoute = referrer('IngressRoute', 'IngressRouteTCP', 'IngressRouteUDP');
 const ingressRoute = referrer('IngressRoute');
 const ingressRouteTCP = referrer('IngressRouteTCP');
 const tlsRoute = referrer('IngressRoute', 'IngressRouteTCP');
