@@ -1,8 +1,8 @@
 /** Users lose single files and put them back, and open a database as it was. */
-import { NOTES } from '../invariants/everyday-restores.ts';
 import { usablePoints } from '../invariants/history.ts';
 import { claimsOf } from '../world/applications.ts';
 import { dr } from '../world/cli.ts';
+import { NOTES } from '../world/content.ts';
 import { PRIMARY } from '../world/database.ts';
 import { applicationOf, executions, hasEnded, named, type Scenario } from '../world/resources.ts';
 import type { World } from '../world/world.ts';

@@ -2,11 +2,9 @@
 import type { Disk, Files } from '../data/disk.ts';
 import { filesAt } from '../data/put-back.ts';
 import { storedCopies } from '../data/repository.ts';
+import { NOTES } from '../world/content.ts';
 import type { Execution, Scenario } from '../world/resources.ts';
 import type { World } from '../world/world.ts';
-
-/** Only users write to this folder. */
-export const NOTES = '/notes';
 
 const describe = (files: Files): string =>
   JSON.stringify([...filesAt(NOTES, files)].map(([name, { content }]) => `${name}: ${content}`).toSorted());

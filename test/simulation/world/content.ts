@@ -1,7 +1,10 @@
 /** The files on an application's volume: a set of documents that never change, and a ledger with the last row. Pure. */
 import type { DiskFile, Files } from '../data/disk.ts';
+import { walk } from '../data/files.ts';
 
 export const LEDGER = 'ledger';
+/** The folder that users edit and put back. */
+export const NOTES = '/notes';
 /** Enough for the product to report their deletion. */
 const DOCUMENTS = Array.from({ length: 12 }, (_, index) => `document-${index}`);
 
@@ -20,5 +23,8 @@ export function documentSetOf(files: Files): string | undefined {
   return DOCUMENTS.every((name) => files.get(name)?.content === `${set} ${name}`) ? set : undefined;
 }
 
-export const describeFiles = (files: Files): string =>
-  `${files.get(LEDGER)?.content ?? 'no row'}, ${documentSetOf(files) ?? `${files.size} other files`}`;
+/** Each edit of the notes adds a row. Putting them back does not, and has its own check. */
+export function describeFiles(files: Files): string {
+  const content = documentSetOf(files) ?? `${walk(files, [NOTES.slice(1)]).size} other files`;
+  return `${files.get(LEDGER)?.content ?? 'no row'}, ${content}`;
+}
