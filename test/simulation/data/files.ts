@@ -1,9 +1,9 @@
 /**
  * What the mover computes from the files of a volume. From the samples of two copies, the product reports a volume as:
  *
- * - Emptied, if it had at least 10 files or 1 MiB, and now has at most a tenth of the files and under 2% of the
- *   bytes. So a volume of fewer than 10 files must have none left, and one of 20 may have 2 tiny ones.
- * - Encrypted, if it has no fewer files and bytes, over 80% of the files have another name, size or time, and at
+ * - Emptied, if it has under 2% of its bytes left, and at most 5 files or a tenth of them. A volume of fewer than 10
+ *   files must have had 1 MiB, and have none left.
+ * - Encrypted, if it has hardly shrunk, over 80% of the files have another name, size or time, and at
  *   least 75% look encrypted, where at most 25% did. A file looks so if its `content` starts with `encrypted`.
  *   Only files of at least 256 bytes are sampled, and one is enough.
  */

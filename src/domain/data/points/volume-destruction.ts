@@ -16,6 +16,8 @@ export interface VolumeContent extends Pick<ResticCopy, 'bytes' | 'excludedPaths
 
 /** A volume with less than this may hold only a lock or a few queued files. */
 const MIN = { files: 10, bytes: 2 ** 20 };
+/** An application soon writes this many files to a wiped volume, such as a lock, a log and its settings. */
+const RECREATED_FILES = 5;
 /** Fewer sampled files than this say little about a large volume. */
 const MIN_COMPARED = 8;
 /** An emptied volume is at least this many times smaller than before. */
@@ -62,15 +64,18 @@ export function describeDestruction(before: VolumeContent, after: VolumeContent)
 }
 
 const hasCollapsed = (before: VolumeContent, after: VolumeContent): boolean =>
-  (before.sample.files >= MIN.files || before.bytes >= MIN.bytes) &&
-  after.sample.files <= before.sample.files / 10 &&
-  after.bytes < before.bytes / COLLAPSE_FACTOR;
+  after.bytes < before.bytes / COLLAPSE_FACTOR &&
+  (before.sample.files >= MIN.files
+    ? after.sample.files <= Math.max(RECREATED_FILES, before.sample.files / 10)
+    : after.sample.files === 0 && before.bytes >= MIN.bytes);
 
 const encryptedShare = ({ sample }: VolumeContent): number =>
   sample.encrypted / Math.max(1, sample.hashes.length);
 
 function wasEncrypted(before: VolumeContent, after: VolumeContent): boolean {
-  const hasShrunk = after.bytes < before.bytes || after.sample.files < before.sample.files;
+  const hasShrunk =
+    USUAL_VARIATION * after.bytes < before.bytes ||
+    USUAL_VARIATION * after.sample.files < before.sample.files;
   if (hasShrunk || encryptedShare(after) < 0.75 || !areNearlyAllGone(before.sample, after.sample))
     return false;
   // Files that always look encrypted count only if they usually last much longer.
