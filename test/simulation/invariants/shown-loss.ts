@@ -3,7 +3,7 @@ import { PassThrough } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { parseDuration } from '../../../src/domain/base/time.ts';
 import type { RegionPlan } from '../../../src/domain/views/region/plan.ts';
-import { storedCopies } from '../data/repository.ts';
+import { type StoredCopy, storedCopies } from '../data/repository.ts';
 import type { ModelCluster } from '../kubernetes/cluster.ts';
 import type { Application } from '../sequence.ts';
 import { applicationNamed, claimsOf } from '../world/applications.ts';
@@ -21,26 +21,37 @@ interface Shown {
   readonly since: number;
 }
 
-/** The writes to volumes that a recovery from `point` would lack. A point without its own copy gets the best one. */
+interface Recovery {
+  readonly application: Application;
+  readonly source: ModelCluster;
+  readonly point: string | undefined;
+  readonly stored: readonly StoredCopy[];
+}
+
+/**
+ * The writes to volumes that a recovery would lack. A point without its own copy gets the best one.
+ * If a workload has mounted another PVC after `since`, the recovery may still mount the earlier one.
+ */
 function unsavedWrites(
   world: World,
-  application: Application,
-  source: ModelCluster,
-  point?: string,
+  { application, source, point, stored }: Recovery,
+  since: number,
 ): Missing[] {
   // Damage has its own deadline, and a replicator's volume its own checks.
   const isReplicated = world.setup.replicator !== 'none' && application === 'shop';
   if (isReplicated || world.harms.some((harm) => harm.application === application)) return [];
-  const stored = storedCopies(world.bucket);
-  return [...claimsOf(source, application)].flatMap(([volume, claim]) => {
-    const copies = stored.filter((copy) => isCopyOf(copy, application, claim));
-    const own = copies.filter((copy) => copy.point === point);
+  const earliest = since - toleranceMillis(world, since);
+  return [...claimsOf(source, application).keys()].flatMap((volume) => {
+    const usable = world.truth.claimsSince(source, application, volume, earliest).flatMap((claim) => {
+      const copies = stored.filter((copy) => isCopyOf(copy, application, claim));
+      const own = copies.filter((copy) => copy.point === point);
+      return own.length > 0 ? own : copies;
+    });
     const part = `volume ${volume}`;
-    const lacks = [ABSENT, ...(own.length > 0 ? own : copies).map(({ files }) => describeFiles(files))].map(
-      (value) =>
-        world.truth
-          .missingFrom(new Map([[part, value]]), source, application, world.now)
-          .find(({ description }) => description.startsWith(`${part} `)),
+    const lacks = [ABSENT, ...usable.map(({ files }) => describeFiles(files))].map((value) =>
+      world.truth
+        .missingFrom(new Map([[part, value]]), source, application, world.now)
+        .find(({ description }) => description.startsWith(`${part} `)),
     );
     return lacks.every((one) => one !== undefined)
       ? lacks.toSorted((a, b) => b.from - a.from).slice(0, 1)
@@ -48,17 +59,14 @@ function unsavedWrites(
   });
 }
 
-function judge(
-  world: World,
-  application: Application,
-  unsaved: readonly Missing[],
-  { by, since }: Shown,
-): void {
-  const older = unsaved.find(({ from }) => from + toleranceMillis(world, from) < since);
+function judge(world: World, recovery: Recovery, { by, since }: Shown): void {
+  const older = unsavedWrites(world, recovery, since).find(
+    ({ from }) => from + toleranceMillis(world, from) < since,
+  );
   world.judge(
     'loss-understated',
     older &&
-      `${by} shows a loss for ${application} that is ${Math.round((since - older.from) / 1000)} s too short: ${older.description}`,
+      `${by} shows a loss for ${recovery.application} that is ${Math.round((since - older.from) / 1000)} s too short: ${older.description}`,
   );
 }
 
@@ -124,12 +132,12 @@ export async function checkShownLosses(world: World): Promise<void> {
       'the preview': planned?.lossMillis,
       'the metric': gauge === null ? undefined : Number(gauge[1]) * 1000,
     };
-    const unsaved = unsavedWrites(world, application, source, point.name);
+    const recovery = { application, source, point: point.name, stored: storedCopies(world.bucket) };
     for (const [by, millis] of Object.entries(durations))
       if (millis !== undefined)
-        judge(world, application, unsaved, { by, since: servedUntil(world, source, at) - millis });
+        judge(world, recovery, { by, since: servedUntil(world, source, at) - millis });
     const since = startOfColumn(loss);
-    if (since !== undefined) judge(world, application, unsaved, { by: 'kubectl get', since });
+    if (since !== undefined) judge(world, recovery, { by: 'kubectl get', since });
   }
 }
 
@@ -140,9 +148,10 @@ export function checkReportedLoss(world: World, { metadata, spec, status }: Exec
   if (report === undefined) return;
   const { achievedRpoMillis: loss, achievedRtoMillis: took = 0 } = report;
   if (spec?.kind === 'Test' && application !== undefined && plan !== undefined && loss !== undefined) {
-    const unsaved = unsavedWrites(world, application, world.cluster(plan.sourceRegion), plan.recoveryPoint);
+    const source = world.cluster(plan.sourceRegion);
+    const recovery = { application, source, point: plan.recoveryPoint, stored: storedCopies(world.bucket) };
     const since = Math.min(Date.parse(startedAt), world.now) - loss;
-    judge(world, application, unsaved, { by: `DR test ${metadata.name}`, since });
+    judge(world, recovery, { by: `DR test ${metadata.name}`, since });
   }
   if (spec?.group === undefined) return;
   const worse = executions(world).find(

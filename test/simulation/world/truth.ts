@@ -31,6 +31,11 @@ interface Change {
   readonly value: string;
 }
 
+const valuesBetween = (changes: readonly Change[], from: number, to: number): string[] =>
+  changes
+    .filter(({ at }, index) => at <= to && (changes[index + 1]?.at ?? Infinity) >= from)
+    .map(({ value }) => value);
+
 interface Destruction {
   /** As `namespace/name`. */
   readonly claim: string;
@@ -64,6 +69,8 @@ export class Truth {
   readonly onlyCopies = new Set<string>();
   readonly #scheduler: Scheduler;
   readonly #changes = new Map<string, Map<string, Change[]>>();
+  /** The PVCs that each volume has been, as `west/shop/data`. */
+  readonly #claims = new Map<string, Change[]>();
   readonly #lastWritten = new WeakMap<Disk, Files>();
   readonly #received = new WeakMap<Disk, { readonly at: number; readonly files: Files }>();
   readonly #documentBytes: number | undefined;
@@ -120,6 +127,15 @@ export class Truth {
       if (value !== UNBOUND && changes.at(-1)?.value !== value)
         changes.push({ at: this.#scheduler.now, value });
     }
+    for (const [volume, value] of claimsOf(region, application)) {
+      const changes = this.#claims.getOrInsert(`${region.name}/${application}/${volume}`, []);
+      if (changes.at(-1)?.value !== value) changes.push({ at: this.#scheduler.now, value });
+    }
+  }
+
+  /** The PVCs that a workload has mounted as this volume at `from` or later. */
+  claimsSince(region: ModelCluster, application: Application, volume: string, from: number): string[] {
+    return valuesBetween(this.#claims.get(`${region.name}/${application}/${volume}`) ?? [], from, Infinity);
   }
 
   /**
@@ -149,9 +165,7 @@ export class Truth {
   /** All values that the application's volumes had in a period. */
   contents(region: ModelCluster, application: Application, from: number, to: number): string[] {
     return [...this.#partsOf(region, application).values()].flatMap((changes) =>
-      changes
-        .filter(({ at }, index) => at <= to && (changes[index + 1]?.at ?? Infinity) >= from)
-        .map(({ value }) => value),
+      valuesBetween(changes, from, to),
     );
   }
 
