@@ -4,10 +4,13 @@ import { manualClock } from '../../../test/support/manual-clock.ts';
 import { memoryCluster } from '../../../test/support/memory-cluster.ts';
 import { directoryStore } from '../../../test/support/store/directory-store.ts';
 import { aKey, keyringOf } from '../../../test/support/store/keyring.ts';
+import type { KubeObject } from '../../api/object.ts';
 import { seconds } from '../../domain/base/time.ts';
+import { platformOf } from '../../domain/data/platform/controllers.ts';
 import { orderOf } from '../../domain/executions/fencing/orders.ts';
 import { AGENT_SECRET } from '../../domain/objects/own-names.ts';
 import { agentKey, findAgent, mailboxOf } from '../../recovery/fencing/agent-mailbox.ts';
+import { fenceBinding, fencePolicy } from '../../recovery/fencing/policy.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { SECRETS } from '../../system/kube/resource-types.ts';
@@ -49,6 +52,8 @@ async function running() {
     set: (name: string, text: string) =>
       west.cluster.mergePatch(SECRETS, AGENT_SECRET, { data: { [name]: btoa(text) } }, signal),
   };
+  /** The answers to the next reads of a fence, and the objects that the agent has tried to create. */
+  const [policies, created]: [KubeObject[], KubeObject[]] = [[], []];
   const cluster: Cluster = {
     ...west.cluster,
     mergePatch: async (...request) => {
@@ -57,6 +62,7 @@ async function running() {
     },
     get: async (type, ...rest) => {
       if (type.kind === 'Secret') return west.cluster.get(type, ...rest);
+      if (type.kind.startsWith('ValidatingAdmissionPolicy')) return policies.shift();
       const namespace = {
         apiVersion: 'v1',
         kind: 'Namespace',
@@ -66,14 +72,17 @@ async function running() {
     },
     list: never,
     apply: never,
-    create: never,
+    create: (object) => {
+      created.push(object);
+      return never();
+    },
   };
   let count = 0;
   const stop = new AbortController();
   const log = { debug: ignore, info: ignore, warn: ignore, error: ignore };
   const random = () => 1 / (2 + count++);
   const agent = runFenceAgent(
-    { clock, cluster, log, random, platforms: never, openStore: () => store },
+    { clock, cluster, log, random, platforms: async () => platformOf([]), openStore: () => store },
     stop.signal,
   );
   onTestFinished(async () => {
@@ -90,7 +99,18 @@ async function running() {
   const order = (name: string, token: string) =>
     mailbox.order({ ...orderOf({ namespace: 'dr', name }, move, scenarioSpec), token }, signal);
   const block = (name: string) => unreadable.add(`antipode/agents/uid/orders/dr.${name}.json`);
-  return { first: await after(2), mailbox, unreadable, beforeReport, secret, after, order, block };
+  return {
+    first: await after(2),
+    mailbox,
+    unreadable,
+    beforeReport,
+    secret,
+    policies,
+    created,
+    after,
+    order,
+    block,
+  };
 }
 
 test.each(['term', 'challenge'] as const)(
@@ -237,4 +257,19 @@ test('a restore of etcd does not bring a void term back', async () => {
   await order('withdrawn', first.term);
 
   expect(await after(7)).toMatchObject({ accepted: [], term: before.term });
+});
+
+test.each([
+  ['this move stays removed', move.startedAt, 0],
+  ['an earlier move is replaced', '2025-01-01T00:00:00Z', 1],
+])('if it is removed just after the agent has read it, the fence of %s', async (_, startedAt, writes) => {
+  const { first, policies, created, after, order } = await running();
+  const earlier = { ...move, epoch: 1, state: 'Moving', startedAt } as const;
+  const scenario = { namespace: 'dr', name: 'shop' };
+  policies.push(fencePolicy(scenario, earlier, move.left), fenceBinding(scenario));
+
+  await order('shop', first.challenge);
+  await after(7);
+
+  expect([policies.length, created.length]).toEqual([0, writes]);
 });

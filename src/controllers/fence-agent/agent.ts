@@ -185,7 +185,7 @@ interface Round extends AgentDeps {
   readonly termsOf: (label: string, token?: string) => readonly string[];
 }
 
-type Ordered = Readonly<{ order: FenceOrder; fence: Placement | undefined }>;
+type Ordered = Readonly<{ order: FenceOrder; fence: Placement | undefined; mustExist: boolean }>;
 type Finding = Pick<OrderResult, 'state' | 'message' | 'spared'>;
 
 const isDue = ({ known }: Tracked, now: Tick): boolean =>
@@ -232,14 +232,21 @@ async function follow(label: string, tracked: Tracked, round: Round, signal: Abo
   if (verdict === 'fence') note({ state: 'Stopping', message: `fencing ${cluster.name}` });
   else await markObeyed(order, round, signal);
   if (verdict === 'outdated' || !isDue(tracked, clock.tick())) return;
-  const obey = () => enforce({ order, fence: verdict === 'keep' ? fence : undefined }, round, signal);
+  const kept = verdict === 'keep' ? fence : undefined;
+  // An administrator may remove this move's fence before it gets the order's epoch.
+  const mustExist = kept !== undefined || fence?.startedAt === order.move.startedAt;
+  const obey = () => enforce({ order, fence: kept, mustExist }, round, signal);
   const outcome = await outcomeOf(inSlot('fence', obey), signal);
   note(outcome.kind === 'done' ? outcome.value : { state: 'Stopping', message: outcome.error.message });
   if (outcome.kind === 'done') tracked.isOwed = false;
 }
 
 /** @throws KubeError, DeadlineExceededError */
-async function enforce({ order, fence }: Ordered, round: Round, signal: AbortSignal): Promise<Finding> {
+async function enforce(
+  { order, fence, mustExist }: Ordered,
+  round: Round,
+  signal: AbortSignal,
+): Promise<Finding> {
   const { cluster } = round;
   const { scenario, settings, move } = order;
   const place: FenceTarget = { cluster, scenario, settings, stepTimeout: SOURCE_STEP_LIMIT };
@@ -252,8 +259,7 @@ async function enforce({ order, fence }: Ordered, round: Round, signal: AbortSig
     if ((await readFence(place, signal))?.epoch !== placement.epoch)
       throw new KubeError('Conflict', 'the fence has changed', { cluster: cluster.name });
   };
-  const options = { mustExist: fence !== undefined, beforeStop };
-  const { kind, message } = await fenceRegion(place, placement, side, signal, options);
+  const { kind, message } = await fenceRegion(place, placement, side, signal, { mustExist, beforeStop });
   await markObeyed(order, round, signal);
   // Each node that is lost before the confirmation counts, whatever the clocks say. A later one ran no Pod.
   const wasFenced = round.memory.orders.get(scenarioLabel(scenario))?.known?.result.state === 'Fenced';

@@ -93,10 +93,12 @@ const runsAway = (world: World, region: ModelCluster, application: Application):
     .api.all('Pod', application)
     .some((pod) => textAt(pod, 'status', 'phase') === 'Running');
 
-function checkFenceWrite(world: World, region: ModelCluster, policy: unknown): void {
+function checkFenceWrite(world: World, region: ModelCluster, method: string, policy: unknown): void {
   const application = applicationNamed(textAt(policy, 'metadata', 'labels', FENCE_LABEL)?.split('.').at(-1));
   if (application === undefined) return;
   const departure = world.departures.of(region, application);
+  // The API server rejects the update of a fence that was removed since the agent read it.
+  if (method === 'PUT' && fenceOf(region, application) === undefined) return;
   // It only repairs a fence that exists, which stops nothing new.
   if (moveIn(fenceOf(region, application)) === moveIn(policy)) return;
   departure.fencedAt = world.now;
@@ -126,7 +128,8 @@ function checkAgentWrite(
 ): void {
   if (path.includes('/validatingadmissionpolic') && method === 'DELETE')
     world.violate('split-brain', `the agent in ${region.name} lifts a fence: ${path}`);
-  if (path.includes('/validatingadmissionpolicies')) checkFenceWrite(world, region, parseJson(String(body)));
+  if (path.includes('/validatingadmissionpolicies'))
+    checkFenceWrite(world, region, method, parseJson(String(body)));
   const application = applicationNamed(/\/namespaces\/([^/]+)\/pods\//.exec(path)?.[1]);
   if (application === undefined || method !== 'DELETE') return;
   const { orderedAt, ranAwayAt, fencedAt } = world.departures.of(region, application);
