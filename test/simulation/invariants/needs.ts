@@ -1,13 +1,16 @@
 /** No reader promises a recovery from a point that lacks what a running workload needs. */
 import type { ModelCluster } from '../kubernetes/cluster.ts';
 import type { Application } from '../sequence.ts';
-import { newestPointAt, scenariosOf } from '../world/resources.ts';
+import { newestPointAt, policies, scenariosOf } from '../world/resources.ts';
 import type { World } from '../world/world.ts';
-import { type Promised, readPromises } from './promises.ts';
+import { COVERAGE_LAG_SECONDS, type Promised, readPromises } from './promises.ts';
 
 /** @returns whether every scenario of the application has captured its present state in time */
-export function untilCaptured(world: World, application: Application): Promise<boolean> {
+export async function untilCaptured(world: World, application: Application): Promise<boolean> {
   const since = world.now + world.faults.maxSkewMillis + 1000;
+  // A policy replaces a deleted scenario, which then has its own capture to make.
+  if (policies(world).length > 0 && scenariosOf(world, application).length === 0)
+    await world.until(COVERAGE_LAG_SECONDS, () => scenariosOf(world, application).length > 0);
   return world.until(world.rpoSeconds, () =>
     scenariosOf(world, application).every((one) => newestPointAt(one) > since),
   );
@@ -34,7 +37,6 @@ export async function promiseAfter(
   home: ModelCluster,
   seconds: number,
 ): Promise<Promised | undefined> {
-  // A policy reads its region every 20 s.
-  await world.wait(seconds + 25);
+  await world.wait(seconds + COVERAGE_LAG_SECONDS);
   return (await readPromises(world, home)).find((one) => one.application === application);
 }

@@ -9,7 +9,7 @@ import { conditionOf, keyOf, movesOf, policies, type Scenario, scenariosOf } fro
 import type { World } from '../world/world.ts';
 
 /** A policy reads its region every 20 s. */
-const COVERAGE_LAG_SECONDS = 25;
+export const COVERAGE_LAG_SECONDS = 25;
 const LEASE_SECONDS = 20;
 
 export interface Promised {
