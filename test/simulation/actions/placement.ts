@@ -10,7 +10,7 @@ import { amountOf, quantityOf } from '../kubernetes/quantities.ts';
 import { isSelected } from '../kubernetes/selectors.ts';
 import { csiVolumesOf, diskIdOf, TOPOLOGY_KEYS } from '../kubernetes/storage-system.ts';
 import type { Application, Setup } from '../sequence.ts';
-import { workloadsOf } from '../world/applications.ts';
+import { claimsOf, workloadsOf } from '../world/applications.ts';
 import { documentSetOf } from '../world/content.ts';
 import { POD_MILLICORES } from '../world/layouts.ts';
 import { hasPlacement, podsOf } from '../world/placement.ts';
@@ -56,6 +56,10 @@ const currentPods = (world: World): Pod[][] =>
 
 const nodesReaching = ({ api }: ModelCluster, { spec }: PersistentVolume): Node[] =>
   api.all('Node').filter((node) => isSelected(node, spec.nodeAffinity?.required));
+
+/** The application and the name of the volume whose files a pre-filled volume has. */
+const contentOf = ({ disks }: ModelCluster, volume: PersistentVolume): string[] =>
+  documentSetOf(disks.get(diskIdOf(volume))?.files ?? new Map())?.split(/[/#]/) ?? [];
 
 /** Each returns its reversal. */
 type Change = (region: ModelCluster, node: Node, pods: readonly Pod[]) => () => void;
@@ -118,8 +122,7 @@ function disturbNodes(world: World, application: Application, home: ModelCluster
       ),
     ]);
   return stagingVolumes(target).flatMap((volume) => {
-    const [owner, name] =
-      documentSetOf(target.disks.get(diskIdOf(volume))?.files ?? new Map())?.split(/[/#]/) ?? [];
+    const [owner, name] = contentOf(target, volume);
     const nodes = nodesReaching(target, volume);
     if (owner !== application || nodes.some(({ metadata }) => needed.includes(metadata.name))) return [];
     return Object.entries(NODE_CHANGES)
@@ -153,7 +156,8 @@ function moveConstraints(world: World, application: Application, home: ModelClus
   // The node of a Pod that a rollout has just deleted would not get the label.
   const earlier = world.placement.podVersions.findLast(([pod]) => pod?.metadata.namespace === application);
   if (pods.length < (earlier?.length ?? 0)) return false;
-  const labels = { [`example.com/${application}-${group}`]: 'true' };
+  const label = `example.com/${application}-${group}`;
+  const labels = { [label]: 'true' };
   for (const node of target.api.all('Node')) {
     const own = node.metadata.labels;
     if (own?.[POOL] === group || own?.[TOPOLOGY_KEYS.cloud] === `${target.name}-${group}`)
@@ -167,12 +171,16 @@ function moveConstraints(world: World, application: Application, home: ModelClus
   const nodeSelector = { ...Object.fromEntries(dropped), ...labels };
   for (const workload of workloadsOf(home, application))
     home.api.patch(workload, {
-      spec:
-        workload.kind === 'Queue'
-          ? { nodeLabel: Object.keys(labels)[0] }
-          : { template: { spec: { nodeSelector } } },
+      spec: workload.kind === 'Queue' ? { nodeLabel: label } : { template: { spec: { nodeSelector } } },
     });
   world.placement.podVersions.push(pods, selected);
+  // A volume that is not filled yet is placed by the constraints of the previous point.
+  const usable = stagingVolumes(target).filter(
+    (volume) =>
+      contentOf(target, volume)[0] === application &&
+      nodesReaching(target, volume).some(({ metadata }) => metadata.labels?.[label] !== undefined),
+  );
+  if (usable.length < claimsOf(home, application).size) world.displacedVolumes += 1;
   world.lastEditAt = world.now;
   unsettle(world, true);
   return true;

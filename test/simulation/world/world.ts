@@ -94,7 +94,7 @@ export class World implements Surroundings {
   /** Called when an operator deletes an object of a store. */
   readonly removalListeners: ((key: string) => void)[] = [];
   readonly harms: Harm[] = [];
-  /** How often a change of nodes or an impossible size has made a pre-filled volume unusable. */
+  /** How often a change of nodes or constraints, or an impossible size, has made a pre-filled volume unusable. */
   displacedVolumes = 0;
   /** The snapshots and points that were ever damaged. */
   readonly damaged = new Set<string>();
