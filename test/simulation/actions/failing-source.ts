@@ -63,6 +63,12 @@ export const FAILING_SOURCE_ACTIONS: Actions = {
           world.unfencedAt.set(application, world.now);
           // The operator must not write the fence again before the ReplicaSet has created a Pod.
           world.faults.begin('slow west', 3);
+          // The report is under test, so the target starts only after that Pod has ended.
+          world.faults.begin('slow north', 15);
+          // Once the API server has dropped the binding, a change ends the ReplicaSet's backoff.
+          await world.wait(1.2);
+          for (const replicaSet of api.all('ReplicaSet', application))
+            api.patch(replicaSet, { metadata: { annotations: { touched: 'true' } } });
           await world.until(10, () => api.all('Pod', application).length > 0, 0.05);
           if (api.all('Pod', application).length === 0)
             throw new Error('no Pod has passed the fence: adapt the steps');
