@@ -10,6 +10,7 @@ import { initialPlacement } from '../../../domain/executions/fencing/epochs.ts';
 import type { FencingState } from '../../../domain/executions/fencing/state.ts';
 import { NO_PAST_CAPTURES } from '../../../domain/executions/protection/past-captures.ts';
 import { decide } from '../decide.ts';
+import { fencingRequestOf } from './request.ts';
 import { fencingView } from './view.ts';
 
 const now = instant(1_800_000_000_000);
@@ -138,3 +139,20 @@ test.for([
     expect(capture.kind === 'held' && capture.reason === 'AccessDenied').toBe(isDenied);
   },
 );
+
+test.for([
+  ['was never read', []],
+  ['was read before its rule was withdrawn', [{ region: 'eu-west', closable: true }]],
+] as const)('an unreachable source that %s cannot be fenced against its access rules', ([, gates]) => {
+  const inputs = aScenarioInputs({ status: { acceptedSpec: shopSpec, gates: [...gates] } });
+  const request = fencingRequestOf(inputs, []);
+  const regions = [{ ...side('eu-west'), verdict: 'Failed', forbidden: 'no rule allows it' }] as const;
+  const result = { placement: undefined, state: undefined, fences: [], denials: [] };
+
+  const view = fencingView(inputs, request && { ...request, regions }, result);
+
+  expect(view.inputs.parsed.status.gates).toEqual([{ region: 'eu-west', closable: false, lacks: [] }]);
+  expect(view.conditions).toMatchObject([
+    { type: 'Closable', status: 'False', message: 'no rule allows it' },
+  ]);
+});

@@ -41,9 +41,19 @@ export function fencingView(
     placementAfter(before.placement, inputs.executions, inputs.object.metadata.uid),
   ]);
   const lastSeen = [...(result?.fences ?? []), ...(before.gates ?? [])];
+  // The access rules are known without reading the region.
+  const denied = (request?.regions ?? []).filter(
+    ({ verdict, forbidden }) =>
+      forbidden !== undefined && (verdict === 'Failed' || verdict === 'Unreachable'),
+  );
   const gates =
-    request?.regions.map(({ region }) => lastSeen.find((fence) => fence.region === region) ?? { region }) ??
-    before.gates;
+    request?.regions.map((one): FenceStatus => {
+      const seen = lastSeen.find(({ region }) => region === one.region) ?? { region: one.region };
+      return denied.includes(one) ? { lacks: [], ...seen, closable: false } : seen;
+    }) ?? before.gates;
+  const denials = result && [
+    ...new Set([...result.denials, ...denied.flatMap((one) => one.forbidden ?? [])]),
+  ];
   const { attempted, inheritedEpoch = 0, doubt: unconfirmed } = result?.whereabouts ?? {};
   const isNewerAttempt = (attempted?.epoch ?? 0) >= (before.attemptedPlacement?.epoch ?? 0);
   const attemptedPlacement = attemptedAfter(
@@ -85,7 +95,7 @@ export function fencingView(
     fencingState: fence?.kind ?? before.fencingState,
   };
   const conditions = [
-    ...closableCondition(gates ?? [], result, before),
+    ...closableCondition(gates ?? [], denials, before),
     ...(fence === undefined ? [] : [fencedCondition(fence)]),
   ];
   const hasReversed = effectiveSpec(status)?.source.region !== effectiveSpec(before)?.source.region;
@@ -149,7 +159,7 @@ const CHECKING = inProgress('checking the fences after the execution');
 /** Builds the `Closable` condition. An unreachable region keeps its last known state. */
 function closableCondition(
   gates: readonly FenceStatus[],
-  result: FencingResult | undefined,
+  denials: readonly string[] | undefined,
   { conditions, acceptedSpec }: DRScenarioStatus,
 ): readonly ConditionUpdate[] {
   const own = [acceptedSpec?.source.region, acceptedSpec?.recovery.region];
@@ -158,9 +168,9 @@ function closableCondition(
     const message = `the permissions in ${unchecked.region} have not been checked yet`;
     return [{ type: 'Closable', status: 'Unknown', reason: 'PermissionsUnchecked', message }];
   }
-  if (result === undefined) return [];
-  if (result.denials.length > 0)
-    return [{ type: 'Closable', status: 'False', reason: 'MayNotFence', message: result.denials.join('; ') }];
+  if (denials === undefined) return [];
+  if (denials.length > 0)
+    return [{ type: 'Closable', status: 'False', reason: 'MayNotFence', message: denials.join('; ') }];
   const message = 'Antipode can fence both regions, so switchover and failback are available';
   return gates.length > 0 && gates.every(({ region, closable }) => closable ?? !own.includes(region))
     ? [{ type: 'Closable', status: 'True', reason: 'MayFence', message }]
