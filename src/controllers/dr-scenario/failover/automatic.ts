@@ -49,7 +49,7 @@ export function failoverFacts(
     isChosenManually:
       placement !== undefined && placement.execution === undefined && attemptedPlacement === undefined,
     running: inputs.executions.filter(isFailingOver).map(({ name }) => name),
-    existing: new Map(inputs.executions.map(({ name, status }) => [name, status])),
+    existing: new Map(inputs.executions.map((one) => [one.name, one.status])),
     now,
   };
 }

@@ -54,8 +54,8 @@ export const copySnapshots = z.object({
 export type CopySnapshots = z.infer<typeof copySnapshots>;
 
 /** Omits the other fields of a copy. The compiler demands every part here. */
-export const onlySnapshots = ({ snapshot, overlay, otherFiles }: CopySnapshots) =>
-  ({ snapshot, overlay, otherFiles }) satisfies Record<keyof CopySnapshots, unknown>;
+export const onlySnapshots = ({ snapshot, overlay: added, otherFiles }: CopySnapshots) =>
+  ({ snapshot, overlay: added, otherFiles }) satisfies Record<keyof CopySnapshots, unknown>;
 
 export const SAMPLE_SIZE = 32;
 
