@@ -20,6 +20,7 @@ import {
   conditionIn,
   deleteRecoveryPoints,
   isProtected,
+  removeFinalizers,
 } from '../support/antipode.ts';
 
 const APP = 'two';
@@ -63,6 +64,7 @@ beforeAll(async () => {
 });
 afterAll(async () => {
   await operator?.stop();
+  await removeFinalizers(lab.objective, 'drx,drs');
   await deleteRecoveryPoints(lab.objective);
   await lab.objective.kubectl(['delete', 'crd', ...kinds.map(({ plural }) => `${plural}.antipode.dev`)]);
   await removeFromRegions(lab, [APP, KEY.namespace]);

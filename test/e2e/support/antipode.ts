@@ -139,7 +139,7 @@ export async function removeFences(cluster: LabCluster): Promise<void> {
   if (answers) await cluster.kubectl(['delete', types, '-l', 'antipode.dev/gate']);
 }
 
-async function removeFinalizers(objective: LabCluster, kinds: string): Promise<void> {
+export async function removeFinalizers(objective: LabCluster, kinds: string): Promise<void> {
   const { items }: { items: { metadata: Fields }[] } = JSON.parse(
     await objective.kubectl(['get', kinds, '-A', '-o', 'json']),
   );
