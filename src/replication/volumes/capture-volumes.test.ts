@@ -108,7 +108,7 @@ test('an unreachable recovery region does not block a capture that excludes the 
   };
   expect(await captureAndSettle('Exclude', false)).toEqual({
     kind: 'settled',
-    data: { volumes: [volume], warnings: [], withoutData: [KEY] },
+    data: { volumes: [volume], sharingFiles: [], warnings: [], withoutData: [KEY] },
   });
 });
 
@@ -144,6 +144,9 @@ test('a volume that is bound to another PVC is neither copied nor recorded', asy
   );
 
   const volumes = [{ claim: KEY, strategy: 'Exclude', reason: expect.stringContaining('pv-db') }];
-  expect(result).toEqual({ kind: 'settled', data: { volumes, warnings: [], withoutData: [KEY] } });
+  expect(result).toEqual({
+    kind: 'settled',
+    data: { volumes, sharingFiles: [], warnings: [], withoutData: [KEY] },
+  });
   expect(source.all(SNAPSHOT)).toEqual([]);
 });
