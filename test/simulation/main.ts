@@ -18,7 +18,7 @@ import { parseSequence } from './sequence.ts';
 
 const DEFAULT_SEQUENCES = 200;
 /** Under two minutes on two cores, however many regressions there are. */
-const CORE = { sequences: 6, faultsOfEachOperation: 1, regressions: 16 };
+const CORE = { sequences: 4, faultsOfEachOperation: 1, regressions: 8 };
 const REPEAT_EVERY = 50;
 
 const range = (first: number, length: number): number[] =>

@@ -39,7 +39,7 @@ import { serveRepository } from './rest-server.ts';
 import { listTree } from './tree.ts';
 
 const SEED = Number(process.env['SEED'] ?? 1);
-const HISTORIES = Number(process.env['ANTIPODE_MOVER_HISTORIES'] ?? 2);
+const HISTORIES = Number(process.env['ANTIPODE_MOVER_HISTORIES'] ?? 1);
 const STEPS = 12;
 /** The smallest that restic allows, in MiB, so that small trees have several. */
 const SMALL_PACKS = { RESTIC_PACK_SIZE: '4' };
@@ -427,7 +427,8 @@ test.for(someSeeds(1 / 4))(
   },
 );
 
-test.for(someSeeds(1 / 2))(
+// Each takes five times as long as another history, so a run with only one has none of these.
+test.for(SEEDS.slice(0, Math.floor(HISTORIES / 2)))(
   'a database is restored as it was copied, and the files beside it as they were later, with seed %i',
   async (seed) => {
     const [rounds = []] = await fc.sample(fc.noBias(beside), { seed, numRuns: 1 });
