@@ -95,7 +95,7 @@ export const openRepository: OpenRepository = (keyFile, password) => {
     snapshot: (body) => {
       const { data } = snapshotSchema.safeParse(document(body));
       const isReplaced = data?.tags?.some((tag) => tag.startsWith(REPLACED_TAG));
-      const replacedAt = isReplaced ? fromRfc3339(textAt(data, 'time') ?? '') : undefined;
+      const replacedAt = isReplaced ? fromRfc3339(textAt(data, 'time')) : undefined;
       return data && { trees: [data.tree], data: [], replacedAt };
     },
     retagged: (body, point) => {

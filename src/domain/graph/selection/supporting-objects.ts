@@ -33,17 +33,30 @@ export interface SupportOptions {
  * @param requested refKeys that were already requested, whether found or not; initially the keys of the omitted
  *   objects
  */
-export const nextReferences = onePerTarget(isFollowed);
+export function nextReferences(
+  known: readonly KubeObject[],
+  requested: ReadonlySet<string>,
+  options: SupportOptions,
+): readonly Reference[] {
+  const namespaces = namespacesOf(known);
+  return onePerTarget(known, requested, options, (target) => isFollowed(target, namespaces, options));
+}
 
 /**
  * Returns the references that are not followed because their target is in an unprotected namespace, and the
  * reference is only likely or may point to another application's objects. There is one per object, sorted. They
  * are reported so that the user can add the namespace. So are those that the access rules deny.
  */
-export const outOfScopeReferences = onePerTarget(
-  (target, namespaces, options) =>
-    !isSuppliedByCluster(target.to) && !isFollowed(target, namespaces, options),
-);
+export function outOfScopeReferences(
+  known: readonly KubeObject[],
+  requested: ReadonlySet<string>,
+  options: SupportOptions,
+): readonly Reference[] {
+  const namespaces = namespacesOf(known);
+  const isOutOfScope = (target: Target) =>
+    !isSuppliedByCluster(target.to) && !isFollowed(target, namespaces, options);
+  return onePerTarget(known, requested, options, isOutOfScope);
+}
 
 type Namespaces = ReadonlySet<string | undefined>;
 
@@ -53,30 +66,31 @@ export const namespacesOf = (known: readonly KubeObject[]): Namespaces =>
     known.filter((object) => !isSystemPermission(refOf(object))).map(({ metadata }) => metadata.namespace),
   );
 
-function onePerTarget(wanted: typeof isFollowed) {
-  return (known: readonly KubeObject[], requested: ReadonlySet<string>, options: SupportOptions) => {
-    const { infer, lookup, excluded, rules = NO_RULES } = options;
-    const namespaces = namespacesOf(known);
-    const found = new Map<string, Reference>();
-    const isWanted = (key: string, target: Target, optional: boolean): boolean => {
-      const earlier = found.get(key);
-      // A target that one referrer requires stays required, even if it is optional for another.
-      if (earlier !== undefined && (!earlier.optional || optional)) return false;
-      return !requested.has(key) && !excluded(target.to) && wanted(target, namespaces, options);
-    };
-    for (const missing of missingIn(cachedInventory(known, lookup), infer)) {
-      const { key, rule, found: inferred } = missing.match;
-      const target = { to: inferred.to, rule: rule.name };
-      if (isWanted(key, target, isOptional(missing))) found.set(key, referenceOf(missing));
-    }
-    // Rules with `needs.match` can only match known objects, so they never require a lookup.
-    const namingRules = rules.needs.filter(({ needs }) => needs.by === 'object');
-    for (const reference of applyRules(namingRules, known).missing) {
-      const key = refKey(reference.to);
-      if (isWanted(key, reference, reference.optional)) found.set(key, reference);
-    }
-    return [...found.values()];
+function onePerTarget(
+  known: readonly KubeObject[],
+  requested: ReadonlySet<string>,
+  { infer, lookup, excluded, rules = NO_RULES }: SupportOptions,
+  wanted: (target: Target) => boolean,
+): readonly Reference[] {
+  const found = new Map<string, Reference>();
+  const isWanted = (key: string, target: Target, optional: boolean): boolean => {
+    const earlier = found.get(key);
+    // A target that one referrer requires stays required, even if it is optional for another.
+    if (earlier !== undefined && (!earlier.optional || optional)) return false;
+    return !requested.has(key) && !excluded(target.to) && wanted(target);
   };
+  for (const missing of missingIn(cachedInventory(known, lookup), infer)) {
+    const { key, rule, found: inferred } = missing.match;
+    const target = { to: inferred.to, rule: rule.name };
+    if (isWanted(key, target, isOptional(missing))) found.set(key, referenceOf(missing));
+  }
+  // Rules with `needs.match` can only match known objects, so they never require a lookup.
+  const namingRules = rules.needs.filter(({ needs }) => needs.by === 'object');
+  for (const reference of applyRules(namingRules, known).missing) {
+    const key = refKey(reference.to);
+    if (isWanted(key, reference, reference.optional)) found.set(key, reference);
+  }
+  return [...found.values()];
 }
 
 type Target = Pick<Reference, 'to' | 'rule'>;
