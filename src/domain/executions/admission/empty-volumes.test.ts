@@ -1,6 +1,9 @@
 import { expect, test } from 'vitest';
 import { scenarioSpec } from '../../../../test/support/dr-execution/world.ts';
+import { anObject, controlledBy } from '../../../../test/support/objects.ts';
 import { drExecutionSpec } from '../../../api/v1alpha1/dr-execution.ts';
+import { select } from '../../graph/selection/select.ts';
+import { uncopiedDataOf } from '../protection/inventory.ts';
 import { refusalOfEmpty, volumesLackingData } from './empty-volumes.ts';
 
 const failover = (spec: object) => drExecutionSpec.parse({ scenario: 'shop', kind: 'Failover', ...spec });
@@ -16,6 +19,21 @@ test('a point lacks the data of PVCs and other volumes that the scenario does no
     'shop/db',
     'shop/web/files',
   ]);
+});
+
+test.each([
+  ['only its operator creates', [], ['shop/broker/kafka']],
+  ['the user has excluded', ['StrimziPodSet.core.strimzi.io/shop/broker'], []],
+])('the data outside PVCs of a workload that %s', (_, exclude, lacking) => {
+  const kafka = anObject('Kafka', 'shop/events', { apiVersion: 'kafka.strimzi.io/v1' });
+  const apiVersion = 'core.strimzi.io/v1';
+  const set = anObject('StrimziPodSet', 'shop/broker', { apiVersion, metadata: controlledBy(kafka) });
+  const spec = { containers: [{ name: 'kafka', image: 'quay.io/strimzi/kafka' }] };
+  const pod = anObject('Pod', 'shop/broker-0', { metadata: controlledBy(set), spec });
+  const { leftOut } = select([kafka, set, pod], { ...scenarioSpec.resources, exclude });
+  const manifest = { volumesWithoutData: [], uncopiedData: uncopiedDataOf([pod]), leftOut: [...leftOut] };
+
+  expect(volumesLackingData(manifest, scenarioSpec.replication.volumes)).toEqual(lacking);
 });
 
 test('each empty volume needs to be named, and the command repeats the request', () => {

@@ -13,15 +13,18 @@ const MAX_NAMED = 30;
 
 type Omissions = Pick<PointManifest, 'volumesWithoutData' | 'uncopiedData' | 'leftOut'>;
 
+/** A generated workload, such as a StrimziPodSet, is in no recovery point, but its operator starts it all the same. */
+export const lostOutsidePvcs = ({ uncopiedData = [], leftOut }: Omissions, spec: VolumesSpec) =>
+  uncopiedData.filter(
+    (data) =>
+      !isExcluded(data, spec) &&
+      !leftOut.some(({ key, reason }) => key === data.workload && reason !== 'GeneratedByController'),
+  );
+
 /** @param manifest the part of a point that is restored, with the names of its source */
-export const volumesLackingData = (
-  { volumesWithoutData, uncopiedData = [], leftOut }: Omissions,
-  spec: VolumesSpec,
-): readonly string[] => [
-  ...volumesWithoutData.filter((claim) => isDataRequested(claim, spec)).map(pvcNameFromKey),
-  ...uncopiedData
-    .filter((data) => !isExcluded(data, spec) && !leftOut.some(({ key }) => key === data.workload))
-    .map(nameOfData),
+export const volumesLackingData = (manifest: Omissions, spec: VolumesSpec): readonly string[] => [
+  ...manifest.volumesWithoutData.filter((claim) => isDataRequested(claim, spec)).map(pvcNameFromKey),
+  ...lostOutsidePvcs(manifest, spec).map(nameOfData),
 ];
 
 type Request = Pick<
