@@ -83,9 +83,9 @@ export async function reconcileFencing(
 /** @returns the state to show if a fence has not held during the running move */
 function guardFences(key: Key, inputs: ScenarioInputs, { jobs }: Context): FencingState | undefined {
   const [execution, spec] = [runningMoveOf(inputs)?.name, writtenSpecOf(inputs)];
-  const { placement } = inputs.parsed.status;
+  const [scenario, { placement, uncopiedData }] = [identityOf(inputs), inputs.parsed.status];
   if (execution !== undefined && spec !== undefined)
-    return jobs.fenceGuard.start(key, { scenario: identityOf(inputs), spec, placement, execution })?.breach;
+    return jobs.fenceGuard.start(key, { scenario, spec, placement, uncopiedData, execution })?.breach;
   jobs.fenceGuard.cancel(key);
   return undefined;
 }

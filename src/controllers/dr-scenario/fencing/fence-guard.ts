@@ -23,7 +23,9 @@ import { answerWithin } from '../../optional-read.ts';
 import { withSpared } from '../../shared-controllers.ts';
 import type { FencingRequest } from './request.ts';
 
-type GuardRequest = Pick<FencingRequest, 'scenario' | 'spec' | 'placement'> & { readonly execution: string };
+interface GuardRequest extends Pick<FencingRequest, 'scenario' | 'spec' | 'placement' | 'uncopiedData'> {
+  readonly execution: string;
+}
 
 interface Guarded {
   /** It stays until the move has ended. */
@@ -50,9 +52,8 @@ export function createFenceGuard(deps: GuardDeps): BackgroundJobs<GuardRequest, 
       signal.throwIfAborted();
       const placeIn = (region: string): FenceTarget[] => {
         const access = clusters.region(region, scenario);
-        return access.kind === 'available'
-          ? [{ cluster: access.cluster, scenario, settings: request.spec.replication }]
-          : [];
+        const settings = { ...request.spec.replication, known: request.uncopiedData };
+        return access.kind === 'available' ? [{ cluster: access.cluster, scenario, settings }] : [];
       };
       const { from, to } = move?.status.plan?.move ?? {};
       const hasClose = move?.status.steps?.some(({ kind }) => kind === 'Close') === true;
