@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { scenarioSpec } from '../../../test/support/dr-execution/world.ts';
+import { HIDDEN_DATABASE } from '../../../test/support/enforcing-region.ts';
 import { manualClock } from '../../../test/support/manual-clock.ts';
 import { plannedMove } from '../../../test/support/moves.ts';
 import { directoryStore } from '../../../test/support/store/directory-store.ts';
@@ -31,7 +32,12 @@ async function leave(meanwhile: 'new term' | 'outage') {
   await publish('a.0');
   const { from: left, to: active } = plannedMove;
   const placement = { epoch: 4, state: 'Whole', startedAt: '2026-01-01T00:00:00Z', active, left } as const;
-  const source = { store, scenario: { namespace: 'dr', name: 'shop' }, sourceCluster: 'uid' };
+  const source = {
+    store,
+    scenario: { namespace: 'dr', name: 'shop' },
+    sourceCluster: 'uid',
+    uncopiedData: [HIDDEN_DATABASE.data],
+  };
   const warnings: string[] = [];
   const cli: Partial<CliContext> = {
     signal,
@@ -40,15 +46,20 @@ async function leave(meanwhile: 'new term' | 'outage') {
   };
   const isLeft = await leaveOrder(source, placement, scenarioSpec, cli as CliContext);
   isDown = false;
-  return { isLeft, warnings, token: (await mailbox.readOrder('dr.shop', signal))?.token };
+  const order = await mailbox.readOrder('dr.shop', signal);
+  return { isLeft, warnings, token: order?.token, known: order?.settings.known };
 }
 
 test('the last order is signed again if the agent has replaced its term meanwhile', async () => {
-  expect(await leave('new term')).toEqual({ isLeft: true, warnings: [], token: 'a.1' });
+  expect(await leave('new term')).toMatchObject({ isLeft: true, warnings: [], token: 'a.1' });
+});
+
+test('the order names the databases that a capture has found outside PVCs', async () => {
+  expect((await leave('new term')).known).toEqual([HIDDEN_DATABASE.data]);
 });
 
 test('an order that is in the bucket is not reported as missing if its term cannot be checked', async () => {
-  expect(await leave('outage')).toEqual({
+  expect(await leave('outage')).toMatchObject({
     isLeft: true,
     warnings: [expect.stringContaining('may ignore')],
     token: 'a.0',

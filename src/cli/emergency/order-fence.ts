@@ -1,5 +1,5 @@
 /** Lets `antipode recover` stop the application in a source that answers only through the bucket. */
-import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
+import type { DRScenarioSpec, DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import type { Placement } from '../../api/v1alpha1/placement.ts';
 import { answerWithin } from '../../controllers/optional-read.ts';
 import { seconds } from '../../domain/base/time.ts';
@@ -51,14 +51,14 @@ type Source = Readonly<{ store: Store; scenario: ScenarioName; sourceCluster: st
 
 /** Orders the source to fence itself whenever it returns. @returns whether the order is in the bucket */
 export async function leaveOrder(
-  { store, scenario, sourceCluster }: Source,
+  { store, scenario, sourceCluster, uncopiedData }: Source & Pick<DRScenarioStatus, 'uncopiedData'>,
   placement: Placement | undefined,
   spec: DRScenarioSpec,
   cli: CliContext,
 ): Promise<boolean> {
   const left = placement?.state === 'Whole' && placement.left?.tooMany !== true ? placement.left : undefined;
   if (sourceCluster === undefined || placement === undefined || left === undefined) return false;
-  const order = orderOf(scenario, { ...placement, left }, spec);
+  const order = orderOf(scenario, { ...placement, left }, spec, uncopiedData);
   let token: string | undefined;
   const answer = await answerWithin(cli.clock, STORE_TIMEOUT, cli.signal, async (signal) => {
     // The agent reads its orders after it has published a new term, so it finds this order, or this finds that term.

@@ -5,6 +5,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { makePoint, shop } from '../../../test/e2e/store/support.ts';
 import { fileOf, run } from '../../../test/support/cli/program.ts';
 import { scenarioSpec } from '../../../test/support/dr-execution/world.ts';
+import { enforcingRegion, HIDDEN_DATABASE } from '../../../test/support/enforcing-region.ts';
 import { manualClock } from '../../../test/support/manual-clock.ts';
 import { memoryCluster } from '../../../test/support/memory-cluster.ts';
 import { plannedMove } from '../../../test/support/moves.ts';
@@ -20,6 +21,7 @@ import { MASS_DELETION_MARKER } from '../../domain/data/points/source-losses.ts'
 import { AGENT_SECRET, MOVER_NAMESPACE, regionalCopyPrefix } from '../../domain/objects/own-names.ts';
 import { systemOutside } from '../../outside/system-outside.ts';
 import { AGENTS } from '../../recovery/fencing/agent-mailbox.ts';
+import { isIsolated } from '../../recovery/fencing/isolate-pods.ts';
 import { fenceBinding, fencePolicy } from '../../recovery/fencing/policy.ts';
 import { recordPrefix } from '../../replication/points/layout.ts';
 import { holdPoint } from '../../replication/points/list.ts';
@@ -30,6 +32,7 @@ import {
 } from '../../replication/points/ownership-marker.ts';
 import { openPoint } from '../../replication/points/points.ts';
 import { RECORDS } from '../../replication/points/records.ts';
+import { systemClock } from '../../system/clock.ts';
 import { StoreError } from '../../system/store/store.ts';
 import { ANTIPODE_VERSION } from '../../system/version.ts';
 import type { CliContext } from '../context.ts';
@@ -279,4 +282,35 @@ test('the prompt says why the source cannot be ordered to fence itself', async (
   );
 
   expect(stdout).toMatch(/is not fenced: .*access is denied/s);
+});
+
+test('recover isolates a Pod of the source in which the capture has found a database', async () => {
+  const home = await mkdtemp(join(tmpdir(), 'antipode-only-copy-'));
+  onTestFinished(() => rm(home, { recursive: true }));
+  const stop = new AbortController();
+  const namespace = anObject('Namespace', 'shop', { metadata: { uid: 'captured' } });
+  const captured = { object: namespace, manifest: { uncopiedData: [HIDDEN_DATABASE.data] } };
+  await makePoint(withoutKey(directoryStore(home)), 0, '', stop.signal, captured);
+  const [source, target] = [enforcingRegion('eu-west'), enforcingRegion('eu-north')];
+  source.put(namespace, HIDDEN_DATABASE.pod);
+  const isolated = () => source.all({ group: '', kind: 'Pod' }).map(isIsolated);
+  const sleep: typeof systemClock.sleep = (...args) => {
+    if (!isolated().includes(false)) stop.abort();
+    return systemClock.sleep(...args);
+  };
+  const flags = ['--source-context', 'elsewhere', '--accept-empty', 'shop/db/main', '--yes'];
+
+  const { stdout, stderr } = await run(
+    ['recover', `${shop.namespace}/${shop.name}`, '--store', home, '--filename', 'new.yaml', ...flags],
+    {
+      files: fileOf({}),
+      cli: {
+        clock: { ...systemClock, sleep },
+        signal: stop.signal,
+        connect: (_, context) => (context === 'elsewhere' ? source : target).cluster,
+      },
+    },
+  );
+
+  expect(isolated(), stdout + stderr).toEqual([true]);
 });

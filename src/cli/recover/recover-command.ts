@@ -4,8 +4,9 @@ import { type Command, Option } from 'commander';
 import type { Fields } from '../../api/fields.ts';
 import { drExecutionSpec } from '../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
+import { MAX_VOLUME_STATUSES } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
-import { volumesLackingData } from '../../domain/executions/admission/empty-volumes.ts';
+import { lostOutsidePvcs, volumesLackingData } from '../../domain/executions/admission/empty-volumes.ts';
 import { emergencyPlacement, emergencyStatus } from '../../domain/executions/fencing/emergency.ts';
 import { namespaceMapper } from '../../domain/objects/namespace-mapping.ts';
 import { hasEnded } from '../../domain/records/journal/ended.ts';
@@ -199,9 +200,10 @@ async function recover(recovery: Recovery, options: RecoverOptions, cli: CliCont
   // An earlier run may have been interrupted between the two writes.
   await recordMove(execution, cli.signal);
   const earlier = isContinued ? undefined : last;
+  const uncopiedData = lostOutsidePvcs(manifest, spec.replication.volumes).slice(0, MAX_VOLUME_STATUSES);
   const objective = localObjective({
     scenario,
-    status: { ...emergencyStatus(facts), inheritedEpoch: epoch },
+    status: { ...emergencyStatus(facts), inheritedEpoch: epoch, uncopiedData },
     lostRegion: spec.source.region,
     isReachable: source !== undefined,
     agent: facts.isSelfFencing ? recovery.sourceCluster : undefined,
@@ -235,7 +237,9 @@ async function recover(recovery: Recovery, options: RecoverOptions, cli: CliCont
     );
   // The application may have returned to its source since an earlier recovery.
   const placement = emergencyPlacement({ ...execution, status: followed.execution.status });
-  const isOrdered = (!isDone || live !== undefined) && (await leaveOrder(recovery, placement, spec, cli));
+  const isOrdered =
+    (!isDone || live !== undefined) &&
+    (await leaveOrder({ ...recovery, uncopiedData }, placement, spec, cli));
   const next = isRehearsal
     ? 'This was a rehearsal, so leave DNS as it is. The copy runs until you delete it, or its cluster.\n'
     : await nextSteps(spec, { cluster: target, isOrdered }, followed.execution, cli);

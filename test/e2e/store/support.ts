@@ -69,7 +69,12 @@ export interface Making {
   readonly name?: string;
   /** An earlier point whose archive is copied if it is identical. */
   readonly like?: PublishedPoint;
-  readonly manifest?: Pick<PublishedPoint['manifest'], 'scenarioRecord' | 'sequence' | 'volumes'>;
+  readonly manifest?: Pick<
+    PublishedPoint['manifest'],
+    'scenarioRecord' | 'sequence' | 'volumes' | 'uncopiedData'
+  >;
+  /** Replaces the Secret. */
+  readonly object?: KubeObject;
 }
 
 /** Publishes a point with one Secret, as a capture at time `at` would. */
@@ -78,10 +83,9 @@ export async function makePoint(
   at: number,
   value: string,
   signal: AbortSignal,
-  { scenario = shop, objective, name, like, manifest }: Making = {},
+  { scenario = shop, objective, name, like, manifest, object = secretObject(value) }: Making = {},
 ): Promise<PublishedPoint> {
   const capturedAt = toRfc3339(instant(at));
-  const object = secretObject(value);
   const draft = {
     formatVersion: 1 as const,
     name: name ?? (await freeName(store, pointName(scenario, capturedAt), new Set(), signal)),
@@ -107,7 +111,7 @@ export async function makePoint(
     volumesWithoutData: [],
     ...manifest,
   };
-  const objects = [{ object, type: { resource: 'secrets', version: 'v1' } }];
+  const objects = [{ object, type: { resource: `${object.kind.toLowerCase()}s`, version: 'v1' } }];
   const key = (await store.keyring?.(signal))?.keys[0];
   if (key !== undefined) return publish({ draft, objects, like: like?.manifest, key }, store, silent, signal);
   // As releases up to 0.5.0 wrote it without a key.
