@@ -9,7 +9,7 @@ import { parseDuration, seconds } from '../../domain/base/time.ts';
 import { shortestRpo } from '../../domain/executions/protection/capture-schedule.ts';
 import { tierIndexOf, whyIgnored } from '../../domain/views/policy/generate.ts';
 import { scanCluster } from '../../domain/views/policy/scan.ts';
-import { scan, scanText, startingPolicy, veleroPolicy } from './scan-command.ts';
+import { scan, scanText, startingPolicy, suggestedPolicy } from './scan-command.ts';
 
 /** The mover's cycle on cloud-like storage, from docs/reference/performance.md. */
 const CLOUD_CAPTURE = seconds(125);
@@ -96,7 +96,7 @@ async function scanned(...objects: KubeObject[]) {
 async function migrated(...objects: KubeObject[]) {
   const found = await scanned(...objects);
   if (found.velero === undefined) throw new Error('no Velero settings were found');
-  const text = veleroPolicy(startingPolicy(found), found.velero);
+  const text = suggestedPolicy(found);
   const filled = text.replaceAll(/\b[A-Z_]{6,}\b/g, (word) => word.toLowerCase().replace('_', '-'));
   const spec = drPolicySpec.parse(at(load(filled), 'spec'));
   const rpoOf = (name: string) =>

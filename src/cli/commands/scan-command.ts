@@ -33,11 +33,10 @@ import { costText } from '../output/cost-text.ts';
 import { done, yamlOf } from '../output/outcome.ts';
 import { json, line, section } from '../output/table.ts';
 
-/**
- * Prints the DRPolicy that is equivalent to a cluster's Velero settings.
- * @param starting the YAML of the policy for a cluster without Velero
- */
-export function veleroPolicy(starting: string, velero: VeleroMigration): string {
+/** Prints the DRPolicy that `scan` and `install` suggest. It follows the cluster's Velero settings, if there are any. */
+export function suggestedPolicy(found: Scanned): string {
+  const [starting, { velero }] = [startingPolicy(found), found];
+  if (velero === undefined) return starting;
   const { include, tiers, retention, exclude, claims, allowLiveCopy, hooks, differences } = velero;
   const policy = fieldsAt(load(starting));
   const volumes = { claims, mover: { allowLiveCopy } };
@@ -125,8 +124,7 @@ export const addScanCommand: AddCommand = (program, cli, ended) => {
 const FORMATS: Readonly<Record<'text' | 'json' | 'policy', (scanned: Read<Scanned>) => string>> = {
   text: ({ value }) => `${scanText(value).trimEnd()} For a DRPolicy to start from, add -o policy.\n`,
   json: ({ value, notes }) => json({ ...value, notes }),
-  policy: ({ value }) =>
-    value.velero ? veleroPolicy(startingPolicy(value), value.velero) : startingPolicy(value),
+  policy: ({ value }) => suggestedPolicy(value),
 };
 
 /** @throws KubeError, also if the namespaces cannot be listed */

@@ -5,6 +5,7 @@ import { anObject } from '../../../test/support/objects.ts';
 import { directoryStore } from '../../../test/support/store/directory-store.ts';
 import { aKey } from '../../../test/support/store/keyring.ts';
 import { at, textAt } from '../../api/fields.ts';
+import { drPolicySpec } from '../../api/v1alpha1/dr-policy.ts';
 import {
   KEY_SECRET,
   keyFileText,
@@ -170,6 +171,33 @@ test("the policy maps the default StorageClass, and not the test volume's", asyn
   expect(at(policy, 'spec', 'template', 'replication', 'transforms')).toMatchObject([
     { storageClasses: [{ from: 'gp3', to: 'ssd' }] },
   ]);
+});
+
+function withVeleroExclusion(): Installation {
+  const world = new Installation();
+  const metadata = { labels: { 'velero.io/exclude-from-backup': 'true' } };
+  world.in('eu-west').put(anObject('Namespace', 'scratch', { metadata }));
+  return world;
+}
+
+test("the policy has Velero's exclusions", async () => {
+  const { stdout, stderr } = await withVeleroExclusion().run(
+    install('--print objective').replace(' --no-policy', ''),
+  );
+
+  const policy = objectsIn(stdout).find(({ kind }) => kind === 'DRPolicy');
+  expect(at(policy, 'spec', 'namespaces', 'ignore')).toContain('scratch');
+  expect(stderr).toContain('may omit data');
+  expect(drPolicySpec.safeParse(at(policy, 'spec')).error).toBeUndefined();
+});
+
+test("--yes does not accept a policy with Velero's exclusions unseen", async () => {
+  const world = withVeleroExclusion();
+
+  const { code, stderr } = await world.run(install('--yes').replace(' --no-policy', ''));
+
+  expect([code, world.all('hub', 'DRPolicy')]).toEqual([1, []]);
+  expect(stderr).toContain('without --yes');
 });
 
 test('the image is tried on each architecture, but for the operator only where it can run', async () => {

@@ -9,8 +9,9 @@ import { firstFew } from '../../domain/base/first-few.ts';
 import { POLICY_LABEL } from '../../domain/executions/ownership/owners.ts';
 import { listOf } from '../../system/kube/requests.ts';
 import { POLICIES, SCENARIOS } from '../../system/kube/resource-types.ts';
-import { scan, scanText, startingPolicy } from '../commands/scan-command.ts';
+import { scan, scanText, suggestedPolicy } from '../commands/scan-command.ts';
 import { yamlOf } from '../output/outcome.ts';
+import { InstallError } from './error.ts';
 import type { InstallOptions } from './options.ts';
 import type { Plan } from './plan.ts';
 import { objectsIn } from './releases.ts';
@@ -22,25 +23,22 @@ import { describe, progress, type Run, waitUntil } from './wait.ts';
 const AWAITED_ANNOTATION = 'antipode.dev/install-waits';
 
 /** @throws KubeError */
-export async function suggestPolicy(
-  { source, recovery, recoveryName }: Plan,
-  namespace: string,
-  run: Run,
-): Promise<{ readonly policy: KubeObject; readonly findings: string }> {
+export async function suggestPolicy({ source, recovery, recoveryName }: Plan, namespace: string, run: Run) {
   const { value, notes } = await scan(source.release.site.cluster, run.signal);
   for (const note of notes) progress(run, `note: ${note}`);
   const classes = recovery && (await defaultClasses(source.release.site, recovery.release.site, run.signal));
   const replication = classMapping(classes);
-  const spec = mergeValues(fieldsAt(objectsIn(startingPolicy(value))[0], 'spec') ?? {}, {
+  const spec = mergeValues(fieldsAt(objectsIn(suggestedPolicy(value))[0], 'spec') ?? {}, {
     source: { region: source.name },
     recovery: { region: recoveryName },
     ...(Object.keys(replication).length > 0 && { template: { replication } }),
   });
   const metadata = { namespace, name: source.name };
-  return {
-    policy: { apiVersion: API_VERSION, kind: POLICIES.kind, metadata, spec },
-    findings: scanText(value),
-  };
+  const policy: KubeObject = { apiVersion: API_VERSION, kind: POLICIES.kind, metadata, spec };
+  const { tiers, ignore, exclude, claims, hooks } = value.velero ?? {};
+  const followsVelero = [tiers, ignore, exclude, claims, hooks].some((settings) => settings?.length);
+  if (followsVelero) progress(run, "note: the policy follows Velero's settings, so it may omit data");
+  return { policy, findings: scanText(value), followsVelero };
 }
 
 interface Offer {
@@ -61,8 +59,12 @@ export async function planPolicy(plan: Plan, options: InstallOptions, run: Run):
   const hasScenario = scenarios.some((one) => storedScenario(one).spec?.source?.region === source.name);
   if (policies.length > 0 || hasScenario) return undefined;
   const choose = async () => {
-    const { policy, findings } = await suggestPolicy(plan, options.namespace, run);
+    const { policy, findings, followsVelero } = await suggestPolicy(plan, options.namespace, run);
     run.stdout(`\n${findings}\n${yamlOf(policy)}\n`);
+    if (options.yes && followsVelero)
+      throw new InstallError(
+        `Antipode is installed, but ${source.name} is not protected yet, because this policy needs your review. Apply it yourself, or repeat the command without --yes`,
+      );
     const isAccepted =
       options.yes ??
       /^\s*y(es)?\s*$/i.test((await run.ask?.(`Protect ${source.name} with this policy? [y/N] `)) ?? '');

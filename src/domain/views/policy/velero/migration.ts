@@ -1,5 +1,5 @@
 /**
- * Translates a cluster's Velero settings into settings of a DRPolicy, and lists what it cannot translate. Only `scan`
+ * Translates a cluster's Velero settings into settings of a DRPolicy, and lists what it cannot translate. Only the CLI
  * uses it, so Velero's labels never change what an existing scenario selects. In doubt it protects more. Pure.
  */
 import { arrayAt, at, textAt } from '../../../../api/fields.ts';
