@@ -1,27 +1,6 @@
 {{- if and .Values.bothWays (not (include "antipode.runs" .)) }}
 {{- $selector := dict "app.kubernetes.io/name" (printf "%s-fence-agent" (include "antipode.name" .)) "app.kubernetes.io/instance" .Release.Name }}
 {{- $labels := merge (dict "app.kubernetes.io/component" "fence-agent") $selector (include "antipode.labels" . | fromYaml) }}
-{{- /* Up to 0.5.0 a region ran only movers, so its pull Secrets may be only in their namespace. */}}
-{{- $pullSecrets := list }}
-{{- range $index, $one := .Values.imagePullSecrets }}
-{{- $pullSecrets = append $pullSecrets $one }}
-{{- if and $one.name (not (lookup "v1" "Secret" $.Release.Namespace $one.name)) }}
-{{- with lookup "v1" "Secret" "antipode-data" $one.name }}
-{{- $name := printf "%s-pull-%d" (include "antipode.fullname" $) $index }}
-{{- $pullSecrets = append $pullSecrets (dict "name" $name) }}
-apiVersion: v1
-kind: Secret
-metadata:
-  name: {{ $name }}
-  namespace: {{ $.Release.Namespace }}
-  labels:
-    {{- toYaml $labels | nindent 4 }}
-type: {{ .type }}
-data: {{ toJson .data }}
----
-{{- end }}
-{{- end }}
-{{- end }}
 # The operator fills this with the bucket's address, credentials for the agent's folder, and a key for this cluster.
 # It must have no `data`, not even an empty one, so that Helm and GitOps tools leave that field alone.
 apiVersion: v1
@@ -58,7 +37,7 @@ spec:
       # It applies the operator's fences, so it has the operator's permissions in this region.
       serviceAccountName: {{ include "antipode.serviceAccount" . }}
       automountServiceAccountToken: true
-      {{- with $pullSecrets }}
+      {{- with .Values.imagePullSecrets }}
       imagePullSecrets:
         {{- toYaml . | nindent 8 }}
       {{- end }}

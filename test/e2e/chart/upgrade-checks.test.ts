@@ -85,22 +85,6 @@ describe('a region', () => {
     expect(await refusal(lab.source, 'logLevel=info')).toContain('--set part=source');
   });
 
-  test('gives the fence agent a copy of a pull Secret that only the movers have', async () => {
-    const login = ['--docker-server=registry.test', '--docker-username=a', '--docker-password=b'];
-    const create = (namespace: string, name: string) =>
-      lab.source.kubectl(['-n', namespace, 'create', 'secret', 'docker-registry', name, ...login]);
-    await Promise.all([
-      create('antipode-data', 'movers'),
-      create('antipode-data', 'both'),
-      create(RELEASE, 'both'),
-    ]);
-    const values = 'part=source,imagePullSecrets[0].name=movers,imagePullSecrets[1].name=both';
-
-    const manifest = await upgrade(lab.source, values, '--dry-run=server');
-
-    expect(manifest.match(/name: \S+-pull-\d/g)).toEqual(Array(2).fill(`name: ${RELEASE}-antipode-pull-0`));
-  });
-
   test('keeps its token and its pre-filled volumes without the values that created them', async () => {
     const token = () =>
       lab.source.kubectl(['-n', RELEASE, 'get', 'secret', REGION, '-o', 'jsonpath={.metadata.uid}']);
