@@ -46,12 +46,13 @@ export function Failover({ facts }: { facts: ScenarioFacts }) {
   const [accepted, setAccepted] = useState<string[]>([]);
   const request = { kind: 'Failover', from, recoveryPoint: point } as const;
   const { empty = [] } = expectedRefusal(facts, request) ?? {};
-  // The status lists the empty volumes only of the newest point. The refusal of an earlier one names its own.
+  // The status lists the empty volumes only of the newest point. A refusal names any other loss.
+  const isAsked =
+    point !== LATEST ||
+    scenario.status.feasibility?.findings.some((one) => one.reason === 'DiscardsRestoredData');
   const [named, setNamed] = useState('');
-  const acceptEmpty =
-    point === LATEST
-      ? empty.filter((volume) => accepted.includes(volume))
-      : [...new Set(named.split(/[\s,]+/).filter((volume) => volume !== ''))];
+  const typed = isAsked ? named.split(/[\s,]+/).filter((volume) => volume !== '') : [];
+  const acceptEmpty = [...new Set([...empty.filter((volume) => accepted.includes(volume)), ...typed])];
   const execution = { ...request, scenario: name, ...(acceptEmpty.length > 0 && { acceptEmpty }) };
   const expected = expectedRefusal(facts, execution);
   const mustChoose = expected?.rule === 'MuchVanished';
@@ -81,10 +82,10 @@ export function Failover({ facts }: { facts: ScenarioFacts }) {
           </span>
         </Checkbox>
       ))}
-      {point !== LATEST && (
+      {isAsked && (
         <div class="confirm">
           <TextInput
-            label="Volumes that may start empty (NAMESPACE/PVC, optional)"
+            label="Volumes or databases that may lose their data (NAMESPACE/NAME, optional)"
             value={named}
             onValue={setNamed}
           />

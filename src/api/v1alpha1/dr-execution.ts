@@ -69,7 +69,7 @@ const specFields = z.object({
     .optional()
     .meta(UNIQUE)
     .describe(
-      'For a move: PVCs that may start empty because the recovery point lacks their data, as `namespace/name` in the source region. A Failover also names data outside PVCs here, as `namespace/workload/volume`. The execution is refused if one is missing from this list.',
+      'For a move: PVCs that may start empty, and databases that may load an older backup, as `namespace/name` in the source region. A Failover also names data outside PVCs, as `namespace/workload/volume`. An unlisted loss is refused.',
     ),
   objects: exclude.describe(
     "For a Restore: the objects to restore, as `Kind/namespace/name`. Missing objects are recreated with their dependencies: a workload's whole unit, or a namespace's contents. Existing objects are updated only if listed here; existing namespaces are never changed, and PVCs only with `inPlace` or `path`. For a Test with `keepFor`: the PVC of one database, which is then started alone, to be read. That is no DR test.",

@@ -6,7 +6,7 @@ import { drExecutionSpec } from '../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { MAX_VOLUME_STATUSES } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
-import { lostOutsidePvcs, volumesLackingData } from '../../domain/executions/admission/empty-volumes.ts';
+import { lostOutsidePvcs, unacceptedLoss } from '../../domain/executions/admission/empty-volumes.ts';
 import { emergencyPlacement, emergencyStatus } from '../../domain/executions/fencing/emergency.ts';
 import { namespaceMapper } from '../../domain/objects/namespace-mapping.ts';
 import { hasEnded } from '../../domain/records/journal/ended.ts';
@@ -15,6 +15,7 @@ import { pendingStep } from '../../domain/records/journal/step-kinds.ts';
 import { oriented } from '../../domain/records/scenario/reverse-replication.ts';
 import { resolveRecord } from '../../recovery/dns/external-dns.ts';
 import { livePods } from '../../recovery/fencing/stop-pods.ts';
+import { dataLostWith } from '../../replication/points/point-to-restore.ts';
 import { chosenPoint } from '../../replication/points/wanted-point.ts';
 import type { ScenarioName } from '../../replication/scenario.ts';
 import { moverMismatch } from '../../replication/volumes/mover/access.ts';
@@ -156,11 +157,11 @@ async function recover(recovery: Recovery, options: RecoverOptions, cli: CliCont
   const isDone = last?.status.phase === 'Succeeded';
   const isContinued = last !== undefined && (isDone || !hasEnded(last));
   const { manifest } = chosenPoint(point, spec.resources, spec.replication.transforms);
-  const lacking = volumesLackingData(manifest, spec.replication.volumes);
-  const empty = lacking.filter((name) => options.acceptEmpty?.includes(name) !== true);
-  if (empty.length > 0 && !isContinued)
+  const { acceptEmpty = [] } = options;
+  const refusal = unacceptedLoss(dataLostWith(point, spec.resources, spec.replication), acceptEmpty);
+  if (refusal !== undefined && !isContinued)
     return problem(
-      `nothing was changed: ${firstFew(empty, 5)} would start empty, because the data is not in ${manifest.name}. To accept that, repeat the command with --accept-empty ${lacking.join(' ')}`,
+      `nothing was changed: ${refusal.summary}. To accept that, repeat the command with --accept-empty ${acceptEmpty.concat(refusal.empty).join(' ')}`,
     );
   const mismatch = !isDone && (await moverMismatch(manifest, target, cli.signal));
   if (mismatch) return problem(`nothing was changed: ${mismatch}, or use the CLI of its version`);

@@ -8,10 +8,13 @@
 import { fieldsAt } from '../../api/fields.ts';
 import { type KubeObject, withMetadata } from '../../api/object.ts';
 import type { TransformSpec } from '../../api/v1alpha1/dr-scenario-transforms.ts';
+import type { VolumesSpec } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import type { RunningTemplate } from '../../domain/data/readiness-baseline/running-template.ts';
+import { type LostData, volumesLackingData } from '../../domain/executions/admission/empty-volumes.ts';
 import type { RestoreExclusions } from '../../domain/executions/exclusions.ts';
 import { crdEdges } from '../../domain/graph/infer/access.ts';
 import { withInstanceState } from '../../domain/graph/kubevirt/instance-state.ts';
+import { whyDiscardsData } from '../../domain/graph/operators/run-once.ts';
 import { needsOf, stronglyConnectedComponents } from '../../domain/graph/ordering/topology.ts';
 import { buildInventory } from '../../domain/objects/inventory.ts';
 import { siblingKey, VM, VMI } from '../../domain/objects/kubevirt/kinds.ts';
@@ -19,7 +22,7 @@ import { RESERVED_LABELS } from '../../domain/objects/kubevirt/labels.ts';
 import type { OpenPoint, TransformedPoint } from '../engine.ts';
 import { withoutKeys } from '../objects/editing.ts';
 import { type DrTestPointOptions, drTestPoint } from './dr-test-point.ts';
-import { chosenPoint, wantedPoint } from './wanted-point.ts';
+import { chosenPoint, renamedBy, wantedPoint } from './wanted-point.ts';
 
 /** @throws InvalidTransformsError */
 export function pointToRestore(
@@ -35,6 +38,24 @@ export function pointToRestore(
       ? wantedPoint(point, leavingOut, transforms)
       : drTestPoint(chosenPoint(point, { ...leavingOut, objects }, transforms), drTest, transforms);
   return { ...view, read: stored.read };
+}
+
+/** @returns the names in the source. @throws InvalidTransformsError */
+export function dataLostWith(
+  stored: OpenPoint,
+  leavingOut: RestoreExclusions,
+  { transforms, volumes }: { readonly transforms: readonly TransformSpec[]; readonly volumes: VolumesSpec },
+): LostData {
+  const { manifest } = chosenPoint(stored, leavingOut, transforms);
+  const discards = (object: KubeObject | undefined) => object && whyDiscardsData(object);
+  const overwritten = manifest.objects
+    .filter(({ key }) => discards(stored.object(key)))
+    // A transform may turn the setting off.
+    .filter(({ key }) =>
+      discards(pointToRestore(stored, leavingOut, transforms).object(renamedBy(transforms)(key))),
+    )
+    .map(({ key }) => key.slice(key.indexOf('/') + 1));
+  return { lacking: volumesLackingData(manifest, volumes), overwritten };
 }
 
 /** In the points of earlier releases, operators do not wait for their CRDs. An edge that closes a cycle is not added. */

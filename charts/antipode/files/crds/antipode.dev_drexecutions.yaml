@@ -253,7 +253,7 @@ spec:
                   maxItems: 256
                   x-kubernetes-list-type: set
                 acceptEmpty:
-                  description: 'For a move: PVCs that may start empty because the recovery point lacks their data, as `namespace/name` in the source region. A Failover also names data outside PVCs here, as `namespace/workload/volume`. The execution is refused if one is missing from this list.'
+                  description: 'For a move: PVCs that may start empty, and databases that may load an older backup, as `namespace/name` in the source region. A Failover also names data outside PVCs, as `namespace/workload/volume`. An unlisted loss is refused.'
                   type: array
                   items:
                     x-kubernetes-validations:

@@ -45,7 +45,7 @@ export const drExecutionReasons = {
     'The recovery region is failed or unreachable, so the automatic failover was refused. Nothing was changed.',
   MaxDataLoss: 'An automatic failover would lose more than failover.maxDataLoss. Nothing was changed.',
   VolumeDataMissing:
-    'A move would start a volume empty that is neither excluded nor listed in spec.acceptEmpty. Nothing was changed.',
+    'A move would start a volume empty or load an older backup, and spec.acceptEmpty does not list it. Nothing was changed.',
   MuchVanished: 'A mass deletion in the source region has not been confirmed. Nothing was changed.',
   WaitPeriod: 'failover.waitPeriod has not passed since the active region last changed. Nothing was changed.',
   WaitsForDependency:

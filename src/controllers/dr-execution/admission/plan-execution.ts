@@ -9,7 +9,7 @@ import { toRfc3339 } from '../../../domain/base/time.ts';
 import { isDataElsewhere, pointData } from '../../../domain/data/points/point-data.ts';
 import { type Admission, type Refusal, refuse } from '../../../domain/executions/admission/admit.ts';
 import { describeUnverifiedPoint } from '../../../domain/executions/admission/choose-point.ts';
-import { refusalOfEmpty, volumesLackingData } from '../../../domain/executions/admission/empty-volumes.ts';
+import { refusalOfEmpty } from '../../../domain/executions/admission/empty-volumes.ts';
 import { namedIn, unmatchedNames } from '../../../domain/executions/exclusions.ts';
 import { outageStartOf, writesEndOf } from '../../../domain/executions/health/observed-outage.ts';
 import type { PointManifest } from '../../../domain/objects/point-format/point.ts';
@@ -17,6 +17,7 @@ import { type ExecutionPlan, hasTrait, moves } from '../../../domain/records/jou
 import { describeFinding } from '../../../domain/records/scenario/feasibility-finding.ts';
 import type { DrTest } from '../../../domain/records/scenario/test-namespace.ts';
 import type { OpenPoint } from '../../../replication/engine.ts';
+import { dataLostWith } from '../../../replication/points/point-to-restore.ts';
 import { chosenPoint, renamedBy } from '../../../replication/points/wanted-point.ts';
 import type { Planned } from '../kinds/kind.ts';
 import { requestedKind } from '../kinds/kinds.ts';
@@ -72,10 +73,9 @@ function refusalOf(
     return refuse('LeftOutUnknown', message);
   }
   if (moves(kind)) {
-    const { manifest } = chosenPoint(opened, { ...spec.resources, leaveOut }, spec.replication.transforms);
+    const lost = dataLostWith(opened, { ...spec.resources, leaveOut }, spec.replication);
     const asked = { ...facts.spec, ...(facts.spec.recoveryPoint !== 'latest' && { recoveryPoint: name }) };
-    const lackingData = volumesLackingData(manifest, spec.replication.volumes);
-    const empty = refusalOfEmpty(lackingData, asked, facts.namespace);
+    const empty = refusalOfEmpty(lost, asked, facts.namespace);
     if (empty !== undefined) return { kind: 'refused', ...empty };
   }
   const [unknown] = unmatchedNames(objects, opened, renamed);

@@ -7,6 +7,7 @@ import {
   worldOf,
 } from '../../../../test/support/dr-execution/world.ts';
 import { manifestOf } from '../../../../test/support/execution/manifest.ts';
+import { aReloadingEtcd, pointWith } from '../../../../test/support/execution/older-backup.ts';
 import { memoryCluster } from '../../../../test/support/memory-cluster.ts';
 import { moverSettingsOf } from '../../../../test/support/objects.ts';
 import { servicesOf } from '../../../../test/support/services.ts';
@@ -59,3 +60,25 @@ test.each([
     });
   },
 );
+
+test('a move whose database can load an older backup records that its loss is unknown', async () => {
+  const target = memoryCluster('eu-north', { apps: ['StatefulSet'] });
+  const recorded: unknown[] = [];
+  const context: StepContext = {
+    step: pendingStep('Prepare'),
+    world: worldOf([]),
+    cache: emptyCache(),
+    deps: depsOf({
+      ...servicesOf(() => engineOf({ point: pointWith(aReloadingEtcd) })),
+      clusters: { objective: untouchable, region: () => ({ kind: 'available', cluster: target.cluster }) },
+    }),
+    age: millis(0),
+    record: (findings) => void recorded.push(findings),
+    readerFor: (cluster) => createPassReader(cluster, []),
+  };
+  const { signal } = new AbortController();
+
+  await inRegion(context, signal, (restoring) => prepareMove(restoring, signal));
+
+  expect(recorded).toContainEqual({ mayLackWrites: true, notes: [expect.stringContaining('shop/etcd')] });
+});

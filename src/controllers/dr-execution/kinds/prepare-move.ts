@@ -8,6 +8,7 @@ import { readFence, writeFence } from '../../../recovery/fencing/fence.ts';
 import { moverMismatch } from '../../../replication/volumes/mover/access.ts';
 import { keyText } from '../../../system/kube/controller/reconciler.ts';
 import { answerWithin } from '../../optional-read.ts';
+import { discardedData } from '../../preflight/checks/dry-run.ts';
 import { settleLeftRegion } from '../../settle-left-region.ts';
 import { deployerNotes } from '../steps/deployers.ts';
 import { detectConflicts } from '../steps/detect-conflicts.ts';
@@ -39,6 +40,8 @@ export async function prepareMove(context: RestoreContext, signal: AbortSignal):
   if (obstacle !== undefined) return obstacle;
   const deployers = plan.move === undefined || isChecked ? [] : await deployerNotes(context, signal);
   const overwritten = await recordOverwritten(context, result.conflicts, signal);
+  const reloads = discardedData(context).map(({ object, message }) => `${object}: ${message}.`);
+  if (reloads.length > 0) context.record({ notes: reloads, mayLackWrites: true });
   await markTarget(context, signal);
   return { ...result, notes: [...deployers, ...notes, ...overwritten, ...(result.notes ?? [])] };
 }

@@ -3,7 +3,7 @@
 import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import type { MovePlan } from '../../../api/v1alpha1/placement.ts';
 import { firstFew } from '../../../domain/base/first-few.ts';
-import { refusalOfEmpty, volumesLackingData } from '../../../domain/executions/admission/empty-volumes.ts';
+import { refusalOfEmpty } from '../../../domain/executions/admission/empty-volumes.ts';
 import { TOO_MANY_MEMBERS } from '../../../domain/executions/fencing/decisions.ts';
 import { membersOf } from '../../../domain/executions/fencing/pod-membership.ts';
 import { MAX_STEPS } from '../../../domain/executions/plan.ts';
@@ -11,8 +11,7 @@ import { hasRunningWorkload } from '../../../domain/executions/report/running-po
 import type { ExecutionPlan } from '../../../domain/records/journal/plan-kind.ts';
 import { replicatorsOf } from '../../../domain/records/scenario/replicator-subjects.ts';
 import type { OpenPoint } from '../../../replication/engine.ts';
-import { pointToRestore } from '../../../replication/points/point-to-restore.ts';
-import { chosenPoint } from '../../../replication/points/wanted-point.ts';
+import { dataLostWith, pointToRestore } from '../../../replication/points/point-to-restore.ts';
 import type { ActWorld } from '../gather.ts';
 import { arrivalSteps, isArrivalStep } from './arrival-steps.ts';
 import { targetSide } from './plan-move.ts';
@@ -33,9 +32,11 @@ export function replan(
   const leavingOut = { ...plan, leaveOut: execution.spec.leaveOut };
   const wanted = pointToRestore(last, leavingOut, plan.transforms ?? []);
   const to = targetSide(move.to, move.to.namespaces, wanted);
-  const { manifest: chosen } = chosenPoint(last, leavingOut, plan.transforms ?? []);
-  const lackingData = volumesLackingData(chosen, acceptedSpec.replication.volumes);
-  const empty = refusalOfEmpty(lackingData, execution.spec, execution.namespace);
+  const lost = dataLostWith(last, leavingOut, {
+    ...acceptedSpec.replication,
+    transforms: plan.transforms ?? [],
+  });
+  const empty = refusalOfEmpty(lost, execution.spec, execution.namespace);
   const problem =
     (move.planned ? empty?.message : empty?.summary) ??
     describeUnfenced(move, last) ??

@@ -203,7 +203,7 @@ function captureFitsTimeout({ spec, scenario }: AdmissionCase): Result {
 /** The status describes only the whole of the newest point. Any point is checked again once it has been read. */
 function volumesHaveData({ scenario, asked, isLatest, namespace }: AdmissionCase): Result {
   return (isLatest || isPlannedMove(asked.kind)) && asked.leaveOut === undefined
-    ? refusalOfEmpty(scenario.atRisk ?? [], asked, namespace)
+    ? refusalOfEmpty({ lacking: scenario.atRisk ?? [] }, asked, namespace)
     : undefined;
 }
 

@@ -38,8 +38,8 @@ test.each([
 
 test('each empty volume needs to be named, and the command repeats the request', () => {
   const asked = failover({ recoveryPoint: 'earlier', acceptEmpty: ['shop/db'] });
-  expect(refusalOfEmpty(['shop/db'], asked, 'dr')).toBeUndefined();
-  expect(refusalOfEmpty(['shop/db', 'shop/uploads'], asked, 'dr')).toMatchObject({
+  expect(refusalOfEmpty({ lacking: ['shop/db'] }, asked, 'dr')).toBeUndefined();
+  expect(refusalOfEmpty({ lacking: ['shop/db', 'shop/uploads'] }, asked, 'dr')).toMatchObject({
     empty: ['shop/uploads'],
     message: expect.stringMatching(
       /kubectl dr failover shop -n dr --point earlier --accept-empty shop\/db shop\/uploads$/,
@@ -49,4 +49,13 @@ test('each empty volume needs to be named, and the command repeats the request',
 
 test('a pattern accepts nothing', () => {
   expect(() => failover({ acceptEmpty: ['shop/*'] })).toThrow('namespace/name');
+});
+
+test('accepting an empty volume does not accept an older backup, and the second command has both', () => {
+  const lost = { lacking: ['shop/files'], overwritten: ['shop/db'] };
+
+  expect(refusalOfEmpty(lost, failover({}))?.message).toMatch(/start empty.* --accept-empty shop\/files$/);
+  expect(refusalOfEmpty(lost, failover({ acceptEmpty: ['shop/files'] }))?.message).toMatch(
+    /^shop\/db can load an older backup.* --accept-empty shop\/files shop\/db$/,
+  );
 });

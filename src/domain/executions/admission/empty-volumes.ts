@@ -1,4 +1,4 @@
-/** No move starts a volume empty, unless the scenario excludes it or the user names it in the execution. Pure. */
+/** No move loses a volume's data, unless the scenario excludes it or the user names it in the execution. Pure. */
 import type { DRExecutionSpec } from '../../../api/v1alpha1/dr-execution.ts';
 import type { VolumesSpec } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import { firstFew } from '../../base/first-few.ts';
@@ -32,15 +32,30 @@ type Request = Pick<
   'kind' | 'scenario' | 'recoveryPoint' | 'from' | 'leaveOut' | 'skipPreflight' | 'acceptEmpty'
 >;
 
+/** The names that an execution must list in `acceptEmpty`. */
+export interface LostData {
+  readonly lacking: readonly string[];
+  /** The databases that would load an older backup over their restored data, as `namespace/name`. */
+  readonly overwritten?: readonly string[];
+}
+
+/** Names one cause at a time, so that a command accepts only the loss that its refusal has described. */
+export function unacceptedLoss({ lacking, overwritten = [] }: LostData, accepted: readonly string[]) {
+  const isOlder = lacking.every((name) => accepted.includes(name));
+  const empty = (isOlder ? overwritten : lacking).filter((name) => !accepted.includes(name));
+  const summary = isOlder
+    ? `${firstFew(empty, 5)} can load an older backup over the restored data`
+    : `${firstFew(empty, 5)} would start empty, because the recovery point has no data for ${empty.length === 1 ? 'it' : 'them'}`;
+  const remedy = isOlder ? 'Turn that off' : 'Exclude disposable data in replication.volumes.claims';
+  return empty.length === 0 ? undefined : { empty, summary, remedy };
+}
+
 /** @param namespace that of the scenario */
-export function refusalOfEmpty(
-  lacking: readonly string[],
-  asked: Request,
-  namespace?: string,
-): Violation | undefined {
+export function refusalOfEmpty(lost: LostData, asked: Request, namespace?: string): Violation | undefined {
   const { kind, scenario, recoveryPoint, from, leaveOut = [], skipPreflight, acceptEmpty = [] } = asked;
-  const empty = lacking.filter((name) => !acceptEmpty.includes(name));
-  if (empty.length === 0) return undefined;
+  const loss = unacceptedLoss(lost, acceptEmpty);
+  if (loss === undefined) return undefined;
+  const { empty, summary, remedy } = loss;
   const command = [
     `kubectl dr ${kind.toLowerCase()} ${scenario}`,
     ...(namespace === undefined ? [] : [`-n ${namespace}`]),
@@ -49,10 +64,9 @@ export function refusalOfEmpty(
     ...(leaveOut.length === 0 ? [] : ['--leave-out', ...leaveOut]),
     ...(skipPreflight === true ? ['--skip-preflight'] : []),
     '--accept-empty',
-    ...lacking.filter((name) => acceptEmpty.includes(name)),
+    ...acceptEmpty.filter((name) => lost.lacking.includes(name) || lost.overwritten?.includes(name)),
     ...empty.slice(0, MAX_NAMED),
   ].join(' ');
-  const summary = `${firstFew(empty, 5)} would start empty, because the recovery point has no data for ${empty.length === 1 ? 'it' : 'them'}`;
-  const message = `${summary}. Exclude disposable data in replication.volumes.claims, or accept the loss once: ${command}`;
+  const message = `${summary}. ${remedy}, or accept the loss once: ${command}`;
   return { rule: 'VolumeDataMissing', summary, message, empty };
 }
