@@ -71,26 +71,24 @@ export function createScenarioOwners(
   queue: Pick<WorkQueue, 'add'>,
   clock: Clock,
 ) {
-  let standings: ReadonlyMap<string, Standing> = new Map();
-  let shortfalls: ReadonlyMap<string, Shortfall> = new Map();
+  let owners = decideOwners([]);
   let [decidedAt, count] = [clock.tick(), 0];
   const standingOf = (scenario: Key): Standing | undefined => {
     if (between(decidedAt, clock.tick()) >= count * MAX_AGE_PER_SCENARIO) {
-      const [before, all] = [standings, parsedScenarios(watched.scenarios())];
-      const owners = decideOwners(all, queuedToMove(watched.executions()));
-      [standings, decidedAt, count] = [owners.standings, clock.tick(), all.length];
-      for (const key of [...before.keys(), ...standings.keys()])
-        if (before.get(key)?.message !== standings.get(key)?.message) queue.add(key);
-      for (const key of [...shortfalls.keys(), ...owners.shortfalls.keys()])
-        if (shortfalls.get(key)?.message !== owners.shortfalls.get(key)?.message) queue.add(key);
-      ({ shortfalls } = owners);
+      const [before, all] = [owners, parsedScenarios(watched.scenarios())];
+      owners = decideOwners(all, queuedToMove(watched.executions()));
+      [decidedAt, count] = [clock.tick(), all.length];
+      for (const part of ['standings', 'shortfalls'] as const)
+        for (const key of [...before[part].keys(), ...owners[part].keys()])
+          if (before[part].get(key)?.message !== owners[part].get(key)?.message) queue.add(key);
     }
-    return standings.get(keyText(scenario));
+    return owners.standings.get(keyText(scenario));
   };
   return {
     standingOf,
     /** As of the last call of `standingOf`. */
-    shortfallOf: (scenario: Key): Shortfall | undefined => shortfalls.get(keyText(scenario)),
+    shortfallOf: (scenario: Key): Shortfall | undefined => owners.shortfalls.get(keyText(scenario)),
+    successorAsOf: (scenario: Key): string | undefined => owners.successorTimes.get(keyText(scenario)),
     /** @returns undefined if no scenario has this label */
     holderOf: (label: string): FenceHolder | undefined => {
       const object = findByLabel(watched.scenarios(), label);

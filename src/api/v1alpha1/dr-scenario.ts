@@ -102,6 +102,9 @@ export const drScenarioStatus = z.object({
     })
     .optional()
     .describe('Present while the scenario protects its application less than a generated scenario does.'),
+  successorAsOf: timestamp
+    .optional()
+    .describe('Internal: the oldest point with which another can take over.'),
   placement: placement
     .optional()
     .describe('Internal: where the last failover, switchover or failback placed the application.'),

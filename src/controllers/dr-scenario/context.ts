@@ -22,7 +22,7 @@ export interface DRScenarioDeps
     Deps<'transfers'> {
   readonly jobs: ScenarioJobs;
   readonly regionOrder: Pick<RegionOrder, 'standingOf' | 'isGroupBusy'>;
-  readonly owners: Pick<ScenarioOwners, 'standingOf' | 'shortfallOf'>;
+  readonly owners: Pick<ScenarioOwners, 'standingOf' | 'shortfallOf' | 'successorAsOf'>;
   readonly pacing: Pacing;
   readonly engines: Omit<Engines, 'of'>;
 }

@@ -304,7 +304,7 @@ function running(rehearse: (signal: AbortSignal) => DryRunProgress | Promise<Dry
       clock,
       queue: { addAfter: ignore },
     }),
-    owners: { standingOf: () => undefined, shortfallOf: () => undefined },
+    owners: { standingOf: () => undefined, shortfallOf: () => undefined, successorAsOf: () => undefined },
     pacing: createPacing({ add: ignore }),
     transfers: { of: () => [] },
     engines: {

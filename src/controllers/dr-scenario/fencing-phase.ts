@@ -60,6 +60,7 @@ export async function reconcileFencing(
     fences,
     deletion: deletionChecks.check(key, located.inputs, forgotten),
     shortfall: context.owners.shortfallOf(key),
+    successorAsOf: context.owners.successorAsOf(key),
   };
   const view = { ...located, inputs: withOwnership(located.inputs, findings, context.clock.now()) };
   const { object, parsed } = view.inputs;

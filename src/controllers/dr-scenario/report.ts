@@ -109,7 +109,8 @@ function factsOf(spec: DRScenarioSpec, status: DRScenarioStatus, { regions }: Sc
     rpo: rpoOf(spec),
     rto: parseDuration(spec.objectives.rto) ?? millis(0),
     currentAsOf: recoveryPoint === undefined ? undefined : currentAsOf(recoveryPoint),
-    copies: recoveryPoint && currentCopies({ spec, status }),
+    // The alert on the RPO must not page throughout a successor's first copy.
+    copies: recoveryPoint && currentCopies({ spec, status: { ...status, successorAsOf: undefined } }),
     source: regions.get(activeRegion),
     lastLoss: lastFailoverLoss(status),
     achievedRto: optionalMillis(rto?.achievedMillis),

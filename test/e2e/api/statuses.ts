@@ -76,6 +76,7 @@ export const scenarioStatus: Whole<Omit<DRScenarioStatus, 'acceptedSpec'>> &
     message: 'taken over',
     hasOnlyBucket: true,
   },
+  successorAsOf: time,
   weakerThanPolicy: { message: 'it has no bucket', hasTakenOver: true },
   inheritedEpoch: 3,
   dnsState: 'Served',

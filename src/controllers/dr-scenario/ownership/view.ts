@@ -52,11 +52,12 @@ interface Findings {
   readonly fences: Pick<FencingResult, 'others'> | undefined;
   readonly deletion: Finding | undefined;
   readonly shortfall?: Shortfall | undefined;
+  readonly successorAsOf?: string | undefined;
 }
 
 export function withOwnership(
   inputs: ScenarioInputs,
-  { standing, fences, deletion, shortfall }: Findings,
+  { standing, fences, deletion, shortfall, successorAsOf }: Findings,
   now: Instant,
 ): ScenarioInputs {
   const before = inputs.parsed.status;
@@ -82,6 +83,7 @@ export function withOwnership(
     ...(state === 'TakenOver' ? withoutFences(before) : before),
     ownership,
     weakerThanPolicy: isAccepted(inputs) ? shortfall : undefined,
+    successorAsOf,
   };
   return { ...inputs, parsed: { ...inputs.parsed, status } };
 }

@@ -3,6 +3,7 @@ import { expect, it } from 'vitest';
 import { app } from '../../../../test/support/overview/region.ts';
 import type { ScenarioObject } from '../../records/scenario/facts.ts';
 import { selectOwners } from '../../views/region/group.ts';
+import { currentCopies } from '../protection/copies.ts';
 import { decideOwners, duplicatesAmong, POLICY_LABEL, SUSPENDED_LABEL, storedDuplicates } from './owners.ts';
 
 type Status = ScenarioObject['status'];
@@ -97,11 +98,11 @@ it('does not change the owner whenever a duplicate has captured last', () => {
 });
 
 it('keeps a newer point usable until a wider scenario has captured again, even if that always lags', () => {
-  const wider = (second: number) => mine(selecting({ namespaces: ['shop', 'wiki'] }), atSecond(second));
+  const lagging = (second: number) => mine(selecting({ namespaces: ['shop', 'wiki'] }), atSecond(second));
 
-  expect(states(generated({}, atSecond(-1)), wider(-5))).toEqual(['Duplicate', undefined]);
-  expect(states(generated({}, atSecond(-1, duplicate)), wider(-5))).toEqual(['Duplicate', undefined]);
-  expect(states(generated({}, atSecond(10, duplicate)), wider(5))).toEqual(['TakenOver', undefined]);
+  expect(states(generated({}, atSecond(-1)), lagging(-5))).toEqual(['Duplicate', undefined]);
+  expect(states(generated({}, atSecond(-1, duplicate)), lagging(-5))).toEqual(['Duplicate', undefined]);
+  expect(states(generated({}, atSecond(10, duplicate)), lagging(5))).toEqual(['TakenOver', undefined]);
 });
 
 const inBucket = (s3 = {}) => ({ replication: { store: { s3: { bucket: 'points', ...s3 } } } });
@@ -160,6 +161,51 @@ it('does not give one of several namespaces to a weaker scenario', () => {
 
   expect(decideOwners([both, mine()]).namespacesOf(both)).toEqual(['shop', 'data']);
   expect(shortfalls(both, mine())).toEqual(naming('automatic', false));
+});
+
+const wider = (status: Status, spec = {}) => {
+  const accepted = {
+    type: 'Accepted',
+    status: 'True',
+    reason: '',
+    message: '',
+    lastTransitionTime: since,
+  } as const;
+  const objectives = { rpo: '1m', rto: '1h' };
+  return mine(
+    { ...selecting({ namespaces: ['shop', 'wiki'] }), objectives, ...spec },
+    { conditions: [accepted], ...status },
+  );
+};
+const noPoint = { recoveryPoint: undefined };
+
+/** The second since which the status of the scenario shows writes as lost. */
+function shownSince(scenario: ScenarioObject, other: ScenarioObject): number {
+  const successorAsOf = decideOwners([scenario, other]).successorTimes.get(
+    `${scenario.namespace}/${scenario.name}`,
+  );
+  const { asOf } = currentCopies({ ...scenario, status: { ...scenario.status, successorAsOf } });
+  return (Math.min(...asOf.map(Number)) - Date.parse(since)) / 1000;
+}
+
+it.each([
+  [30, 1],
+  [90, 30],
+])('a point of second %i shows no less loss than a wider first point of second %i has', (own, first) => {
+  const narrow = generated({ objectives: wider({}).spec.objectives }, atSecond(own));
+  const afterOutage = wider(atSecond(first));
+
+  expect([...duplicatesAmong([narrow, afterOutage]).keys()]).toEqual([narrow]);
+  expect(shownSince(narrow, wider(noPoint))).toBeLessThanOrEqual(first);
+  expect(shownSince(narrow, afterOutage)).toBe(first);
+});
+
+it.each([
+  ['is suspended', wider(noPoint, { suspend: true })],
+  ['selects the same, and so needs a point that is as new', wider(noPoint, selecting({}))],
+  ['has a newer point', wider(atSecond(40))],
+])('a scenario that %s does not add to the shown loss', (_, other) => {
+  expect(shownSince(generated({}, atSecond(30)), other)).toBe(30);
 });
 
 it('leaves an application with the scenario that has moved it', () => {

@@ -6,9 +6,10 @@
 
 import { parseRefKey } from '../../../api/object.ts';
 import { indexBy } from '../../base/alike.ts';
+import { findCondition } from '../../base/conditions.ts';
 import { firstFew } from '../../base/first-few.ts';
 import { compareText } from '../../base/sorting.ts';
-import { rpoOf } from '../../base/time.ts';
+import { fromRfc3339, instant, rpoOf, toRfc3339 } from '../../base/time.ts';
 import { mayGiveWay } from '../../data/points/last-good-data.ts';
 import { currentAsOf } from '../../data/points/point-age.ts';
 import { inStoreOf, isSameStore } from '../../data/points/point-data.ts';
@@ -124,6 +125,21 @@ function hasCaughtUp(next: ScenarioObject, current: ScenarioObject): boolean {
     asOf(current) - asOf(next) <= allowedLag(next, current) &&
     !(next.status.volumes ?? []).some(({ claim, strategy }) => strategy === 'Exclude' && needed.has(claim))
   );
+}
+
+/**
+ * How old a point may be that replaces the scenario's own. That can happen after the source is lost, so its data loss
+ * counts from then beforehand. No point of a rival is older than its last one, or than its first accepted spec.
+ */
+function successorAsOf(current: ScenarioObject, rivals: Scenarios): string | undefined {
+  if (!isAtRest(current) || isTakenOver(current) || asOf(current) === 0) return undefined;
+  const times = rivals
+    .filter((next) => isActive(next) && coversWhole(next, current) && allowedLag(next, current) > 0)
+    .map((next) => {
+      const acceptedAt = fromRfc3339(findCondition(next.status.conditions, 'Accepted')?.lastTransitionTime);
+      return Math.max(asOf(next) || (acceptedAt ?? 0), asOf(current) - allowedLag(next, current));
+    });
+  return times.length === 0 ? undefined : toRfc3339(instant(Math.min(...times)));
 }
 
 /** Finds the other scenarios that name one of a scenario's namespaces in its primary region, in the given order. */
@@ -320,6 +336,8 @@ export interface Owners {
   readonly standings: ReadonlyMap<string, Standing>;
   /** By `namespace/name`: how a handwritten scenario falls short of a generated one that it covers. */
   readonly shortfalls: ReadonlyMap<string, Shortfall>;
+  /** By `namespace/name`: see {@link successorAsOf}. */
+  readonly successorTimes: ReadonlyMap<string, string | undefined>;
   /** Its namespaces, without those that others have taken. A fence cannot be divided, so it keeps them together. */
   readonly namespacesOf: (scenario: ScenarioObject) => readonly string[];
 }
@@ -348,6 +366,7 @@ export function decideOwners(scenarios: Scenarios, queued: ReadonlySet<string> =
   return {
     standings,
     shortfalls,
+    successorTimes: new Map(accepted.map((one) => [scenarioKeyOf(one), successorAsOf(one, rivalsOf(one))])),
     namespacesOf: (scenario) => {
       const { namespaces } = scenario.spec.resources;
       const rivals = candidatesFor(scenario);

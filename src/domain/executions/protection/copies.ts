@@ -47,7 +47,8 @@ export function copiesIn(point: PointStatus | undefined, scenario: SpecAndStatus
   if (point === undefined) return { asOf: [], missing: { count: 0, names: [] } };
   const { claims = 0, claimsWithData = claims, damage, damagedClaims } = point;
   // The status describes the PVCs of the last capture. For an earlier point it has only counts.
-  const volumes = point.name === status.recoveryPoint?.name ? status.volumes : undefined;
+  const isNewest = point.name === status.recoveryPoint?.name;
+  const volumes = isNewest ? status.volumes : undefined;
   const copied = volumes?.filter(isCopied) ?? [];
   const { atRisk } = summarizePvcData({ volumes }, orientedSpecOf(scenario));
   const damaged = new Set([
@@ -65,6 +66,7 @@ export function copiesIn(point: PointStatus | undefined, scenario: SpecAndStatus
   return {
     asOf: [
       currentAsOf(point),
+      ...(isNewest && status.successorAsOf ? [fromRfc3339(status.successorAsOf)] : []),
       ...olderCopyTimes(copied),
       ...(status.replicators ?? []).map(({ safeAsOf }) => fromRfc3339(safeAsOf)),
     ],
