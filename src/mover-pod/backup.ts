@@ -7,7 +7,7 @@ import { numberAt, textAt } from '../api/fields.ts';
 import { firstFew } from '../domain/base/first-few.ts';
 import { isWithin } from '../domain/base/paths.ts';
 import { isSmallCopy } from '../domain/data/mover/daily-read.ts';
-import { POINT_TAG } from '../domain/data/mover/repository.ts';
+import { POINT_TAG, REPLACES_TAG } from '../domain/data/mover/repository.ts';
 import {
   type BackupOperation,
   failure,
@@ -31,7 +31,6 @@ import {
 } from './files.ts';
 import { contentDigestOf, fingerprintOf, metadataOf } from './fingerprint.ts';
 import { withUnlock } from './locks.ts';
-import { REPLACES_TAG } from './replacement.ts';
 import {
   EXIT,
   failureOf,

@@ -19,7 +19,7 @@ import { join } from 'node:path';
 import { arrayAt, numberAt, parseJson, textAt } from '../api/fields.ts';
 import { isWithin } from '../domain/base/paths.ts';
 import { formatBytes } from '../domain/base/progress.ts';
-import { REPLACED_TAG, snapshotsOf } from '../domain/data/mover/repository.ts';
+import { REPLACED_TAG, REPLACES_TAG, snapshotsOf } from '../domain/data/mover/repository.ts';
 import { failure, type MoverResult, type PutBackOperation } from '../domain/data/mover/task.ts';
 import type { CopySnapshots } from '../domain/objects/point-format/copy-records.ts';
 import { findMissingPacks } from './check.ts';
@@ -29,7 +29,7 @@ import { FILES, merge, pin, refusal, withdraw } from './exchange.ts';
 import { flush, hasCode, ifAccessible, literalPattern, WORK_FOLDER } from './files.ts';
 import { withUnlock } from './locks.ts';
 import { unlessStaleIndex } from './prune.ts';
-import { intactReplacement, REPLACES_TAG } from './replacement.ts';
+import { intactReplacement } from './replacement.ts';
 import { EXIT, failureOf, query, type Restic, type ResticRun } from './restic.ts';
 import { boundariesOf, isDiskFull, lacksOnlyOwners, RESTORE_FLAGS } from './restore.ts';
 

@@ -3,12 +3,11 @@
  * lost one in a tag. Tags are authenticated by the repository's key, so access to the bucket cannot redirect a restore.
  */
 import { arrayAt, textAt } from '../api/fields.ts';
+import { REPLACES_TAG } from '../domain/data/mover/repository.ts';
 import type { MoverResult, RestoreOperation } from '../domain/data/mover/task.ts';
 import { onlySnapshots } from '../domain/objects/point-format/copy-records.ts';
 import { query } from './restic.ts';
 import { type RestorePlace, restore } from './restore.ts';
-
-export const REPLACES_TAG = 'replaces=';
 
 /** A repair keeps the tags of a snapshot from which it has removed files, and names the original. */
 export function intactReplacement(tagged: unknown): string | undefined {

@@ -9,7 +9,7 @@ import { poly1305 } from '@noble/ciphers/_poly1305.js';
 import { z } from 'zod';
 import { numberAt, textAt } from '../../api/fields.ts';
 import { fromRfc3339 } from '../../domain/base/time.ts';
-import { KEY_HINT, POINT_TAG, REPLACED_TAG } from '../../domain/data/mover/repository.ts';
+import { KEY_HINT, POINT_TAG, REPLACED_TAG, REPLACES_TAG } from '../../domain/data/mover/repository.ts';
 import { sha256 } from '../objects/digest.ts';
 import { parseJson } from './record-file.ts';
 
@@ -27,6 +27,13 @@ export interface References {
   readonly data: readonly string[];
 }
 
+interface Snapshot extends References {
+  /** In epoch milliseconds. Set if it has the files that a restore has replaced. */
+  readonly replacedAt?: number | undefined;
+  /** The lost snapshot in whose place it was uploaded, unless a repair has since removed files from it. */
+  readonly replaces?: string | undefined;
+}
+
 /** Each function returns undefined for a file that is damaged, or was not written with this master key. */
 export interface RepositoryReader {
   /** Identifies the master key. A repository that is created again at the same path has another one. */
@@ -34,8 +41,7 @@ export interface RepositoryReader {
   isAuthentic(file: Uint8Array): boolean;
   /** The packs that an index file lists. */
   index(file: Uint8Array): readonly { readonly id: string; readonly blobs: readonly Blob[] }[] | undefined;
-  /** `replacedAt` (epoch milliseconds) is set if it has the files that a restore has replaced. */
-  snapshot(file: Uint8Array): (References & { readonly replacedAt?: number | undefined }) | undefined;
+  snapshot(file: Uint8Array): Snapshot | undefined;
   tree(pack: Uint8Array, blob: Blob): References | undefined;
   /** Another snapshot file with the same files, which belongs to this recovery point. */
   retagged(file: Uint8Array, point: string): Uint8Array | undefined;
@@ -96,7 +102,10 @@ export const openRepository: OpenRepository = (keyFile, password) => {
       const { data } = snapshotSchema.safeParse(document(body));
       const isReplaced = data?.tags?.some((tag) => tag.startsWith(REPLACED_TAG));
       const replacedAt = isReplaced ? fromRfc3339(textAt(data, 'time')) : undefined;
-      return data && { trees: [data.tree], data: [], replacedAt };
+      const lost = data?.tags?.find((tag) => tag.startsWith(REPLACES_TAG))?.slice(REPLACES_TAG.length);
+      return (
+        data && { trees: [data.tree], data: [], replacedAt, replaces: data['original'] ? undefined : lost }
+      );
     },
     retagged: (body, point) => {
       const { data } = snapshotSchema.safeParse(document(body));

@@ -40,6 +40,8 @@ export interface RepositoryPlan {
   /** Why a snapshot is incomplete, by its ID. */
   readonly problems: ReadonlyMap<string, string>;
   readonly hasReplaced?: boolean;
+  /** The snapshots for which a complete upload of a volume that was set aside can stand in. */
+  readonly uploaded?: readonly string[];
 }
 
 /** @throws StoreError */
@@ -86,7 +88,8 @@ export async function planRepository(
   const replaced = [...found].filter(
     ([, { value }]) => (value.replacedAt ?? 0) > (replacedSince ?? Infinity),
   );
-  const snapshots = [...named, ...replaced.map(([id]) => id)];
+  const uploads = [...found].filter(([, { value }]) => named.includes(value.replaces ?? ''));
+  const snapshots = [...named, ...[...replaced, ...uploads].map(([id]) => id)];
   const { indexes, locations } = await readIndexes(folder, history, reader);
   const walk = await walkTrees(
     snapshots.flatMap((id) => found.get(id)?.value ?? []),
@@ -124,15 +127,14 @@ export async function planRepository(
       version.isLatest || (snapshots.includes(id) && !problems.has(id)) ? version : [],
     ),
   ];
-  const [kept, usedPacks] = [
-    new Set(files.map(({ key }) => key)),
-    new Set([...walk.used].map(({ pack }) => pack)),
-  ];
+  const kept = new Set(files.map(({ key }) => key));
+  const usedPacks = new Set([...walk.used].map(({ pack }) => pack));
+  const needed = files.filter(({ key }) => usedPacks.has(key));
   const hide = ['keys', 'index', 'snapshots']
     .flatMap((kind) => history.keys(`${folder}${kind}/`))
     .filter((key) => history.isVisible(key) && !kept.has(key));
-  const hasReplaced = replaced.length > 0;
-  return { files, hide, packs: files.filter(({ key }) => usedPacks.has(key)), problems, hasReplaced };
+  const uploaded = uploads.flatMap(([id, { value }]) => (problems.has(id) ? [] : (value.replaces ?? [])));
+  return { files, hide, packs: needed, problems, hasReplaced: replaced.length > 0, uploaded };
 }
 
 const idOf = (key: string): string => key.slice(key.lastIndexOf('/') + 1);

@@ -7,6 +7,7 @@ import { Bucket, bucketStore } from '../../../test/simulation/data/bucket.ts';
 import { released } from '../../../test/support/permit.ts';
 import { RELEASED_BUCKETS, releasedBucket } from '../../../test/support/released.ts';
 import { withKeyring } from '../../../test/support/store/keyring.ts';
+import { withTag } from '../../../test/support/store/tagged-snapshot.ts';
 import { type Instant, instant } from '../../domain/base/time.ts';
 import {
   keyOfRepository,
@@ -219,6 +220,52 @@ describe('the files that a restore has replaced', () => {
       expect(await undeleted(31, isUsed)).toEqual({ hasSnapshot: false, hasRepository: isUsed });
     },
   );
+});
+
+describe('the upload of a volume that was set aside', () => {
+  /** Replaces the newest point's snapshot with one that names it, and empties the bucket. */
+  async function replaced() {
+    const bucket = await loaded('816c95d6');
+    const { store, objects, keys, purge, undelete } = bucket;
+    const [restic, keyring] = [
+      (await undelete()).point.manifest.volumes?.[0]?.restic,
+      await store.keyring?.(signal),
+    ];
+    assert(restic && keyring);
+    const { repository, snapshot } = restic;
+    const password = repositoryPassword(keyOfRepository(repository, keyring).secret, repository);
+    const keyFile = objects.get(keys(`${repository}/keys/`)[0] ?? '') ?? RANSOM;
+    const lost = snapshotKey(repository, snapshot);
+    const upload = (...args: [tag: string, more?: object]) => {
+      const file = withTag(objects.get(lost) ?? RANSOM, keyFile, password, ...args);
+      objects.set(snapshotKey(repository, digest(file)), file);
+      purge(lost);
+      objects.clear();
+      return snapshotKey(repository, digest(file));
+    };
+    return { ...bucket, snapshot, upload };
+  }
+
+  test('returns, and makes its point complete', async () => {
+    const { snapshot, upload, undelete, contents } = await replaced();
+    const key = upload(`replaces=${snapshot}`);
+
+    expect(await undelete()).toMatchObject({ problems: [], missing: [] });
+    expect(contents()).toHaveProperty([key]);
+  });
+
+  test.for([
+    ['replaces another snapshot', () => ['replaces=other']],
+    ['has lost files in a repair', (id: string) => [`replaces=${id}`, { original: 'upload' }]],
+    ['has lost its data', (id: string) => [`replaces=${id}`, { tree: 'lost' }]],
+  ] satisfies [string, (id: string) => [string, object?]][])('does not if it %s', async ([, change]) => {
+    const { snapshot, upload, undelete, contents } = await replaced();
+    const [tag, more] = change(snapshot);
+    const key = upload(tag, more);
+
+    expect((await undelete()).problems).toEqual([expect.stringContaining('has no intact version')]);
+    expect(contents()).not.toHaveProperty([key]);
+  });
 });
 
 describe('pruned points', () => {

@@ -272,7 +272,10 @@ function problemOf({ restic }: PointVolume, plans: ReadonlyMap<string, Repositor
   if (restic === undefined) return undefined;
   const plan = plans.get(restic.repository);
   if (plan === undefined) return 'its data cannot be read without --key';
-  return snapshotsOf(restic).flatMap((id) => plan.problems.get(id) ?? [])[0];
+  // A restore turns to the upload only if a snapshot is absent.
+  const counts = (id: string): boolean =>
+    !plan.uploaded?.includes(restic.snapshot) || plan.files.some(({ key }) => key.endsWith(id));
+  return snapshotsOf(restic).flatMap((id) => (counts(id) ? (plan.problems.get(id) ?? []) : []))[0];
 }
 
 /** A repository stays marked as lost only if the points that return use its replacement. */

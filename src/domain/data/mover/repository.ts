@@ -75,6 +75,8 @@ export function otherRepositories(repository: string, all: readonly string[], ke
 export const POINT_TAG = 'point=';
 /** On the files that a restore has replaced, with its ID. */
 export const REPLACED_TAG = 'replaced-by=';
+/** On the upload of a volume that was set aside, with the ID of the lost snapshot. */
+export const REPLACES_TAG = 'replaces=';
 
 export const snapshotKey = (repository: string, snapshot: string): string =>
   `${REPOSITORIES}${repository}/snapshots/${snapshot}`;
