@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -47,3 +48,46 @@ test.for<[string, BackupOperation['busy']]>([
   expect(findDestruction([during, before], after)).toMatchObject({ point: 'before' });
   expect([before.bytes, before.sample.files, during.bytes, during.sample.files]).toEqual([81, 81, 41, 41]);
 });
+
+test.for([
+  [100, ''],
+  [60, ''],
+  [100, '.locked'],
+  [60, '.locked'],
+] as const)(
+  'a copy is not the last good one if %i of 100 files were encrypted meanwhile, with the suffix %j',
+  async ([count, suffix]) => {
+    const scratch = mkdtempSync(join(tmpdir(), 'antipode-backup-'));
+    onTestFinished(() => rmSync(scratch, { recursive: true }));
+    const volume = join(scratch, 'volume');
+    mkdirSync(volume);
+    const paths = Array.from({ length: 100 }, (_, index) => join(volume, String(index)));
+    for (const path of paths) writeFileSync(path, Buffer.alloc(1000, 'order '));
+    const encrypt = (some: readonly string[]) => {
+      for (const path of some) {
+        if (suffix !== '') rmSync(path);
+        writeFileSync(path + suffix, createHash('shake256', { outputLength: 1016 }).update(path).digest());
+      }
+    };
+    const copy = async (point: string, at: number, meanwhile: readonly string[] = []) => {
+      const restic: Restic = async () => {
+        encrypt(meanwhile);
+        const summary = { snapshot_id: 'c', total_files_processed: 100, total_bytes_processed: 100_000 };
+        return { code: 0, summary, fileErrors: [] } as unknown as ResticRun;
+      };
+      const place = { volume, scratch, restic, onWarning: () => undefined } as unknown as BackupPlace;
+      const result = await backUp({ kind: 'Backup', point, owner: 'u', endedHosts: [] }, place);
+      if (result.kind !== 'BackedUp' || result.sample === undefined) throw new Error(JSON.stringify(result));
+      return { point, at: instant(at), bytes: result.bytes, sample: result.sample };
+    };
+
+    const before = await copy('before', 1);
+    const during = await copy('during', 2, paths.slice(0, count));
+    encrypt(paths.slice(count));
+    const after = await copy('after', 3);
+
+    expect(findDestruction([during, before], after)).toMatchObject({ point: 'before' });
+    // The source may be lost before another copy.
+    if (count === paths.length) expect(findDestruction([before], during)).toMatchObject({ point: 'before' });
+  },
+);

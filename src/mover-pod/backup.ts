@@ -152,12 +152,13 @@ export async function backUp(operation: Copy, place: BackupPlace): Promise<BaseR
   // An upload of nothing is not enough: the volume may have returned to an earlier state.
   const last = kept ?? snapshot;
   const mayBeSame = last !== undefined && result.bytesUploaded === 0;
-  // If files were deleted after the survey, this must not pass for the last copy that has them.
+  // If files were deleted or encrypted after the survey, this must not pass for the last copy that has them.
+  const latest = sampler.afterCopy(sample, source, place.onWarning);
   const files = unstored.files + (numberAt(run.summary, 'total_files_processed') ?? sample.files);
   return {
     ...result,
     ...described,
-    sample: { ...sample, files: Math.min(sample.files, files) },
+    sample: { ...latest, files: Math.min(sample.files, files) },
     bytes: result.bytes + unstored.bytes,
     // A write during the copy may have changed no timestamp.
     ...(digest !== undefined && digest === digestNow() && { digest }),

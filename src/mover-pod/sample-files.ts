@@ -2,7 +2,7 @@
 import { readSync, type Stats } from 'node:fs';
 import { crc32 } from 'node:zlib';
 import { type ContentSample, SAMPLE_SIZE } from '../domain/objects/point-format/copy-records.ts';
-import { joined, withFile } from './files.ts';
+import { joined, type Volume, walk, withFile } from './files.ts';
 
 const HEAD_BYTES = 256;
 /** Random bytes have 162 distinct values on average, with a standard deviation of 5. Text has fewer than 100. */
@@ -45,6 +45,18 @@ export class FileSampler {
       encrypted: encrypted.length,
       modifiedAt: times[Math.floor(times.length / 2)] ?? 0,
     };
+  }
+
+  /** @returns a new sample if more files look encrypted than in `first`. Only a change in those costs a walk. */
+  afterCopy(first: ContentSample, volume: Volume, onWarning: (message: string) => void): ContentSample {
+    // Ransomware often renames a file, which then cannot be read.
+    let unread = 0;
+    const { encrypted } = this.sample(volume.root, () => (unread += 1));
+    if (encrypted + unread <= first.encrypted) return first;
+    const sampler = new FileSampler();
+    for (const { path, stats } of walk(volume)) if (stats.isFile()) sampler.add(path, stats);
+    const later = sampler.sample(volume.root, onWarning);
+    return later.encrypted > first.encrypted ? later : first;
   }
 }
 
