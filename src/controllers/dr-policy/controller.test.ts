@@ -204,6 +204,64 @@ it.each([
   },
 );
 
+describe('while the source is down, and the target has no fence', () => {
+  const restoredBy = (scenario: string, annotations = {}) => ({
+    metadata: {
+      labels: { 'antipode.dev/scenario': scenario },
+      annotations: { 'antipode.dev/source-uid': 'u', ...annotations },
+    },
+  });
+  const [namespace, pod] = [anObject('Namespace', 'shop'), anObject('Pod', 'shop/web-1')];
+  const web = (...marks: Parameters<typeof restoredBy>) =>
+    anObject('Deployment', 'shop/web', restoredBy(...marks));
+  async function afterDeletion(objects: readonly KubeObject[], template = {}) {
+    const { pass, objective, target } = setup();
+    await pass();
+    const spec = { region: 'west', clusterRef: { secretName: 'west' } };
+    objective.put(own('RegionHealth', { name: 'west' }, { spec, status: { verdict: 'Failed' } }));
+    target.put(...objects);
+    return pass({}, key, template);
+  }
+
+  it.each([
+    ['a workload', [namespace, web('dr.shop'), pod]],
+    ['a namespace', [anObject('Namespace', 'shop', restoredBy('dr.shop')), pod]],
+    ['both', [anObject('Namespace', 'shop', restoredBy('dr.shop')), web('dr.shop'), pod]],
+  ])('recreates the deleted scenario that has restored %s', async (_, objects) => {
+    expect(await afterDeletion(objects)).toMatchObject({
+      names: ['shop'],
+      specs: [{ resources: { namespaces: ['shop'] } }],
+      reason: 'SourceUnavailable',
+    });
+  });
+
+  it('gives it the name that its namespace has in the source', async () => {
+    const transforms = [{ name: 'rename', namespaces: [{ from: 'shop', to: 'shop-dr' }] }];
+    const objects = [
+      anObject('Namespace', 'shop-dr', restoredBy('dr.shop')),
+      anObject('Pod', 'shop-dr/web-1'),
+    ];
+
+    expect((await afterDeletion(objects, { replication: { transforms } })).specs).toMatchObject([
+      { resources: { namespaces: ['shop'] } },
+    ]);
+  });
+
+  const { placement } = reversedStatus(handwritten.recovery.region, 'west');
+
+  it.each([
+    ['a handwritten scenario', [namespace, web('dr.mine'), pod]],
+    ['a warm standby', [namespace, web('dr.shop', { 'antipode.dev/standby': '{"changes":[]}' }), pod]],
+    ['leftovers without Pods', [namespace, web('dr.shop')]],
+    [
+      'an application that has left',
+      [namespace, web('dr.shop'), pod, fencePolicy({ ...key, name: 'shop' }, placement, placement.left)],
+    ],
+  ])('generates nothing from %s', async (_, objects) => {
+    expect((await afterDeletion(objects)).names).toEqual([]);
+  });
+});
+
 it.each(['dr', 'team'])(
   'a second policy in %s that selects the same namespace adds no scenario',
   async (namespace) => {

@@ -3,15 +3,18 @@
 import type { KubeObject } from '../../api/object.ts';
 import { COPY_LABEL, FENCE_LABEL, SCENARIO_LABEL, scenarioLabel } from '../../api/ownership.ts';
 import { FENCE_EXEMPT_LABEL } from '../../api/v1alpha1/dr-scenario-replicators.ts';
+import { uniqueBy } from '../../domain/base/alike.ts';
 import { fromRfc3339, type Instant } from '../../domain/base/time.ts';
 import { regionalContentOf } from '../../domain/data/platform/regional.ts';
 import { isOpenIn } from '../../domain/executions/fencing/epochs.ts';
+import { restorerOf } from '../../domain/executions/fencing/recorded-moves.ts';
 import { omissionChecker } from '../../domain/graph/selection/omitted-objects.ts';
 import { hasTerminated } from '../../domain/objects/status.ts';
 import { allows, toUse } from '../../domain/records/access/grant.ts';
 import { areStarting, type SourceNamespace, scenarioNameOf } from '../../domain/views/policy/generate.ts';
 import type { PolicyObject } from '../../domain/views/region/plan.ts';
 import { placementIn } from '../../recovery/fencing/policy.ts';
+import { livePods } from '../../recovery/fencing/stop-pods.ts';
 import { withoutCopiedMarks } from '../../replication/objects/managed-fields.ts';
 import { hasVolume } from '../../replication/volumes/kinds.ts';
 import type { Cluster, ResourceType } from '../../system/kube/cluster.ts';
@@ -104,28 +107,56 @@ export async function readMoved(
   signal: AbortSignal,
 ): Promise<readonly SourceNamespace[]> {
   const fences = await sharedClient(cluster).list(ADMISSION_POLICIES, { labelSelector: FENCE_LABEL }, signal);
-  const moved = fences.items
-    .flatMap((fence) => {
-      const { active, left, closedAt } = placementIn(fence) ?? {};
-      const holder = fence.metadata.labels?.[FENCE_LABEL];
-      return active?.region === cluster.name && left?.region === policy.spec.source.region
-        ? left.namespaces.map((name, index) => ({
-            name,
-            here: active.namespaces[index] ?? name,
-            holder,
-            closedAt,
-          }))
-        : [];
-    })
-    .filter(({ name, here }) => isWanted(name) && allows(grantOf(cluster), toUse(here, 'into')));
-  const found = await inParallel(moved, 8, async ({ name, here, holder, closedAt }) => {
+  const recorded = fences.items.flatMap((fence): Arrival[] => {
+    const { active, left, closedAt } = placementIn(fence) ?? {};
+    if (active?.region !== cluster.name || left?.region !== policy.spec.source.region) return [];
+    const holder = closedAt && fence.metadata.labels?.[FENCE_LABEL];
+    return left.namespaces.map((name, index) => ({ name, here: active.namespaces[index] ?? name, holder }));
+  });
+  const moved = [...recorded, ...(await unfencedArrivals(cluster, policy, fences.items, signal))].filter(
+    ({ name, here }) => isWanted(name) && allows(grantOf(cluster), toUse(here, 'into')),
+  );
+  const found = await inParallel(moved, 8, async ({ name, here, holder, needsPods }) => {
     const { metadata } = (await cluster.get(NAMESPACES, { name: here }, signal)) ?? {};
     if (metadata === undefined || metadata.deletionTimestamp !== undefined) return [];
     const namespace = { name, labels: metadata.labels ?? {}, isEmpty: false, isFenced: false };
     const own = scenarioLabel({ namespace: policy.namespace, name: scenarioNameOf(namespace) });
-    return closedAt === undefined || holder === own ? [namespace] : [];
+    if ((holder ?? own) !== own) return [];
+    const side = { region: cluster.name, namespaces: [here] };
+    return needsPods && (await livePods(cluster, side, signal)).length === 0 ? [] : [namespace];
   });
   return found.flat();
+}
+
+interface Arrival {
+  readonly name: string;
+  readonly here: string;
+  /** The label of the scenario that has moved it, if that must be the policy's own. */
+  readonly holder: string | undefined;
+  readonly needsPods?: true;
+}
+
+/** A failover continues if it cannot write the fence in its target. Only the restored objects then show it. */
+async function unfencedArrivals(
+  cluster: Cluster,
+  { spec }: PolicyObject,
+  fences: readonly KubeObject[],
+  signal: AbortSignal,
+): Promise<Arrival[]> {
+  const sides = fences.flatMap((one) => [placementIn(one)?.active, placementIn(one)?.left]);
+  const fenced = new Set(sides.flatMap((side) => (side?.region === cluster.name ? side.namespaces : [])));
+  const renamed = spec.template?.replication.transforms.flatMap(({ namespaces = [] }) => namespaces);
+  const lists = await inParallel([NAMESPACES, DEPLOYMENTS, STATEFUL_SETS], 3, (type) =>
+    cluster.list(type, { labelSelector: SCENARIO_LABEL }, signal),
+  );
+  const arrivals = lists
+    .flatMap(({ items }) => items)
+    .flatMap((object): Arrival[] => {
+      const [here, holder] = [object.metadata.namespace ?? object.metadata.name, restorerOf(object)];
+      const name = renamed?.find(({ to }) => to === here)?.from ?? here;
+      return holder === undefined || fenced.has(here) ? [] : [{ name, here, holder, needsPods: true }];
+    });
+  return uniqueBy(arrivals, ({ here, holder }) => `${here}/${holder}`);
 }
 
 async function contentOf(
