@@ -5,6 +5,7 @@ import type { ExecutionObject, ScenarioObject } from '../../src/domain/records/s
 
 export interface ConsoleExecution extends ExecutionObject {
   readonly createdAt: Instant;
+  readonly isScheduled?: boolean;
 }
 
 /** Newest first. */

@@ -14,6 +14,7 @@ export const item = z.object({
     uid: z.string().default(''),
     generation: z.int().default(0),
     namespace: z.string().default(''),
+    labels: z.record(z.string(), z.string()).exactOptional(),
     creationTimestamp: z.string().default(''),
     deletionTimestamp: z.string().exactOptional(),
     resourceVersion: z.string().default(''),

@@ -7,6 +7,7 @@ import { drScenarioKind } from '../../src/api/v1alpha1/dr-scenario.ts';
 import { isDraft } from '../../src/api/v1alpha1/draft-name.ts';
 import { recoveryPointKind } from '../../src/api/v1alpha1/recovery-point.ts';
 import { regionHealthKind } from '../../src/api/v1alpha1/region-health.ts';
+import { isScheduledTest } from '../../src/api/v1alpha1/stored.ts';
 import { fromRfc3339, type Instant, instant } from '../../src/domain/base/time.ts';
 import type { Liveness } from '../../src/domain/executions/liveness/liveness.ts';
 import type { OverviewFacts, RegionObject, ScenarioObject } from '../../src/domain/records/scenario/facts.ts';
@@ -88,7 +89,14 @@ function collections(onChange: () => void) {
       drExecutionKind,
       (one, spec, status): ConsoleExecution => {
         const { namespace, name } = one.metadata;
-        return { namespace, name, createdAt: createdAt(one), spec, status };
+        return {
+          namespace,
+          name,
+          createdAt: createdAt(one),
+          isScheduled: isScheduledTest(one),
+          spec,
+          status,
+        };
       },
       onChange,
     ),

@@ -6,7 +6,7 @@ import {
   drExecutionKind,
 } from '../api/v1alpha1/dr-execution.ts';
 import { parseResource } from '../api/v1alpha1/parse.ts';
-import { storedExecution } from '../api/v1alpha1/stored.ts';
+import { isScheduledTest, storedExecution } from '../api/v1alpha1/stored.ts';
 import type { TestView } from '../domain/executions/dr-test/results.ts';
 import { hasEnded } from '../domain/records/journal/ended.ts';
 import { isPlannedMove, MOVES } from '../domain/records/journal/plan-kind.ts';
@@ -14,11 +14,6 @@ import type { PointUse } from '../replication/kept-points.ts';
 import type { ScenarioName } from '../replication/scenario.ts';
 import type { Cluster } from '../system/kube/cluster.ts';
 import { EXECUTIONS } from '../system/kube/resource-types.ts';
-
-/** Marks scheduled DR tests. */
-export const SCHEDULED_LABEL = 'antipode.dev/scheduled';
-export const isScheduledTest = (object: KubeObject): boolean =>
-  object.metadata.labels?.[SCHEDULED_LABEL] === 'true' && storedExecution(object).spec?.kind === 'Test';
 
 export interface ExecutionView extends TestView {
   readonly spec: DRExecutionSpec;

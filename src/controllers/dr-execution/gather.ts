@@ -15,7 +15,7 @@ import {
 import { parseResource } from '../../api/v1alpha1/parse.ts';
 import type { DRExecutionReason } from '../../api/v1alpha1/reasons/dr-execution.ts';
 import { regionHealthKind } from '../../api/v1alpha1/region-health.ts';
-import { storedExecution } from '../../api/v1alpha1/stored.ts';
+import { isScheduledTest, storedExecution } from '../../api/v1alpha1/stored.ts';
 import type { VolumeGuard } from '../../domain/data/mover/set-aside.ts';
 import { regionFactsOf } from '../../domain/executions/admission/admission-facts.ts';
 import type { RegionFacts } from '../../domain/executions/health/region-facts.ts';
@@ -28,7 +28,7 @@ import type { Cluster } from '../../system/kube/cluster.ts';
 import type { Key } from '../../system/kube/controller/reconciler.ts';
 import { EXECUTIONS, REGIONS, SCENARIOS } from '../../system/kube/resource-types.ts';
 import { RELEASE_SERIES } from '../../system/version.ts';
-import { type ExecutionView, executionsOf, isScheduledTest, startedSince } from '../executions.ts';
+import { type ExecutionView, executionsOf, startedSince } from '../executions.ts';
 import { hasFinalizer, isGone } from '../resources.ts';
 import { messagesOf } from './kinds/messages.ts';
 

@@ -3,6 +3,7 @@
 import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { FenceStatus } from '../../../api/v1alpha1/dr-scenario-fencing.ts';
 import type { AttemptedPlacement, Placement, Reversed, Side } from '../../../api/v1alpha1/placement.ts';
+import { isScheduledTest } from '../../../api/v1alpha1/stored.ts';
 import type { Clock } from '../../../domain/base/time.ts';
 import {
   type AdmissionFacts,
@@ -19,7 +20,6 @@ import { oriented, reversalOf } from '../../../domain/records/scenario/reverse-r
 import { listPublishedRecords } from '../../../recovery/dns/external-dns.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
 import { orError } from '../../../system/runtime/deadline.ts';
-import { isScheduledTest } from '../../executions.ts';
 import { knownPoints, readPointObjects } from '../../recovery-point/known-points.ts';
 import type { Cache } from '../cache.ts';
 import type { ExecutionDeps } from '../deps.ts';

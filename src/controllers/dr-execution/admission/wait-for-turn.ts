@@ -2,13 +2,14 @@
  * Keeps an execution Pending, so that none of its timeouts runs: a failover while a scenario that comes first is
  * recovered, and a scheduled DR test while too many others run.
  */
+
+import { isScheduledTest } from '../../../api/v1alpha1/stored.ts';
 import { seconds } from '../../../domain/base/time.ts';
 import { isAutomatic } from '../../../domain/executions/admission/admit.ts';
 import { recoveringScenarios, verdictsOf } from '../../../domain/executions/failover-queue/snapshot.ts';
 import { activeRegionOf } from '../../../domain/records/scenario/facts.ts';
 import { awaitedScenario } from '../../../domain/views/region/awaited.ts';
 import { keyText } from '../../../system/kube/controller/reconciler.ts';
-import { isScheduledTest } from '../../executions.ts';
 import type { Waiting } from '../decide.ts';
 import type { ExecutionDeps } from '../deps.ts';
 import type { Execution } from '../gather.ts';

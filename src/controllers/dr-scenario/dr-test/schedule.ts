@@ -3,6 +3,7 @@
 import { API_VERSION } from '../../../api/v1alpha1/common.ts';
 import { drExecutionKind } from '../../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
+import { SCHEDULED_LABEL } from '../../../api/v1alpha1/stored.ts';
 import { type ConditionUpdate, findCondition } from '../../../domain/base/conditions.ts';
 import { fromRfc3339, type Instant } from '../../../domain/base/time.ts';
 import { isVerifiedFor } from '../../../domain/data/points/point-data.ts';
@@ -25,7 +26,6 @@ import type { DrTestFacts } from '../../../reporting/metrics/state-metrics.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { createIfAbsent } from '../../../system/kube/requests.ts';
 import { EXECUTIONS } from '../../../system/kube/resource-types.ts';
-import { SCHEDULED_LABEL } from '../../executions.ts';
 import type { Decision } from '../decide.ts';
 import { lacksRecoveryCluster, outageOf, type ScenarioInputs } from '../inputs.ts';
 
