@@ -47,7 +47,7 @@ describe('antipode test', () => {
       "Started Test shop-0301120200 of shop
       the recovery point is being read
       Cannot reach the API server, retrying: objective: no answer
-        for emergency recovery without the objective cluster, see kubectl dr recover --help
+        for emergency recovery without the objective cluster, see antipode recover --help
       12:00:01  preparing: done in 1s
       12:00:08  restoring Deployment.apps/shop/web: done in 7s
 

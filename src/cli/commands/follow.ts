@@ -41,7 +41,7 @@ export type Followed =
 export async function follow(
   objective: Cluster,
   key: ScenarioKey,
-  { clock, signal }: Pick<CliContext, 'clock' | 'signal'>,
+  { clock, name, signal }: Pick<CliContext, 'clock' | 'name' | 'signal'>,
   print: (text: string) => void,
   whileWaiting?: () => Promise<void>,
 ): Promise<Followed> {
@@ -60,7 +60,7 @@ export async function follow(
       if (object instanceof KubeError) {
         if (isRejection(object)) throw object;
         printIfChanged(
-          `Cannot reach the API server, retrying: ${line(object.message)}\n  ${ifClusterIsLost('kubectl dr')}`,
+          `Cannot reach the API server, retrying: ${line(object.message)}\n  ${ifClusterIsLost(name)}`,
         );
       }
       if (object === undefined) return { kind: 'gone' };

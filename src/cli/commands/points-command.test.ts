@@ -49,7 +49,7 @@ describe('antipode points', () => {
   });
 
   it.each([
-    ['shop', 'has no recovery point yet'],
+    ['shop', 'has no recovery point yet: run antipode status shop'],
     ['nothing', 'no DRScenario dr/nothing'],
   ])('exits with 1 if there is no recovery point: %s', async (name, message) => {
     const { code, stderr } = await run(['points', name], { objective: [scenario()] });

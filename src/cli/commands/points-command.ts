@@ -14,6 +14,7 @@ import {
   withAnswerOptions,
   withObjective,
 } from '../connection/with-objective.ts';
+import type { CliContext } from '../context.ts';
 import { since } from '../output/durations.ts';
 import { done, type Outcome, problem } from '../output/outcome.ts';
 import { json, line, table } from '../output/table.ts';
@@ -44,7 +45,7 @@ export const addPointsCommand: AddCommand = (program, cli, ended) => {
         await withObjective(options, cli, async (objective, namespace) => {
           const key = { namespace, name };
           const points = await pointsOf(objective, key, cli.signal);
-          if (points.length === 0) return whyNone(objective, key, cli.signal);
+          if (points.length === 0) return whyNone(objective, key, cli);
           const text = options.output === 'json' ? json({ points }) : pointsText(points, cli.clock.now());
           return done(text);
         }),
@@ -71,12 +72,12 @@ async function pointsOf(
   return newestFirst(lines);
 }
 
-async function whyNone(objective: Cluster, key: ScenarioKey, signal: AbortSignal): Promise<Outcome> {
+async function whyNone(objective: Cluster, key: ScenarioKey, cli: CliContext): Promise<Outcome> {
   const place = `${key.namespace}/${key.name}`;
-  return (await readScenario(objective, key, signal)) === undefined
+  return (await readScenario(objective, key, cli.signal)) === undefined
     ? noScenario(key)
     : problem(
-        `${place} has no recovery point yet: run kubectl dr status ${key.name} -n ${key.namespace} to see why`,
+        `${place} has no recovery point yet: run ${cli.name} status ${key.name} -n ${key.namespace} to see why`,
       );
 }
 
