@@ -90,6 +90,8 @@ interface RunState {
   readonly runs: StepRuns;
   /** The plan's readiness rules, compiled. */
   rules?: readonly CompiledReadiness[];
+  /** The scenario's objects in the target of a move, as the prepare step found them before the downtime. */
+  surveyed?: Pick<PointManifest, 'objects'>;
   /** Set once the step `close` has tried to read what serves in the source. */
   served?: Reading;
   /** When it last let the replicas of the source's databases catch up. */

@@ -136,6 +136,7 @@ export function strayHold(scenario: ScenarioName, { namespaces }: Side, uids: st
       creating('batch', 'jobs', 'cronjobs'),
       creating('apps', 'deployments', 'replicasets', 'statefulsets', 'daemonsets'),
       creating('kubevirt.io', 'virtualmachineinstances'),
+      { ...creating('argoproj.io', 'workflows'), apiVersions: ['*'] },
     ]),
     variables: [{ name: 'held', expression: JSON.stringify(uids) }, LABELS],
     validations: [{ expression, message, reason: 'Forbidden' }],

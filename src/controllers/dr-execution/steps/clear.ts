@@ -98,7 +98,8 @@ async function clearLeftovers(
   const blocking = isolated.filter(blocksReturn);
   if (blocking.length > 0) return fillWhileWaiting(describeIsolated(blocking, target.name), context, signal);
   for (const pod of isolated) await supersede(target, pod, signal);
-  const clearing = clearingFor(point, cache.point.returning?.departed, namespaces, spared);
+  const had = { surveyed: cache.run.surveyed, departed: cache.point.returning?.departed };
+  const clearing = clearingFor(point, had.departed, namespaces, spared);
   await adoptDeployed(fence, clearing, context, signal);
   await removeDeletedLimits(fence, { point, namespaces }, context.world.acceptedSpec.resources, signal);
   const awaited = await clearRegion(fence, clearing, point.manifest.name, signal);
@@ -125,7 +126,7 @@ async function clearLeftovers(
   const notes = [
     ...(isolated.length > 0 ? [describeIsolated(isolated, target.name)] : []),
     ...(fence.move.fenced === true
-      ? await stopStrayWorkloads(fence, fence.side, point.manifest, signal)
+      ? await stopStrayWorkloads(fence, fence.side, point.manifest, had, signal)
       : []),
     ...(await clearUnfenced(fence, context, signal)),
     ...(await restoreFinishedJobs({ cluster: target, point, scenario: identity }, existing, signal)),

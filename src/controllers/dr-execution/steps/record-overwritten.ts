@@ -86,6 +86,7 @@ async function overwrittenChanges(
   const resources = { ...reversedSpec(acceptedSpec, []).resources, namespaces: to.namespaces };
   const spec = { ...acceptedSpec, resources };
   const found = await surveyRegion(identity, spec, { source: target }, deps, signal);
+  cache.run.surveyed = { objects: found.objects };
   const departed = new Map(cache.point.returning?.departed.objects.map(({ key, digest }) => [key, digest]));
   const untouched = new Set(blockedKeys(point, conflicts));
   const changed = found.objects.filter(

@@ -3,6 +3,9 @@ import { manifestOf } from '../../../../test/support/execution/manifest.ts';
 import { memoryCluster } from '../../../../test/support/memory-cluster.ts';
 import { anObject, controlledBy } from '../../../../test/support/objects.ts';
 import { at, numberAt } from '../../../api/fields.ts';
+import { SCENARIO_LABEL } from '../../../api/ownership.ts';
+import { FENCE_EXEMPT_LABEL } from '../../../api/v1alpha1/dr-scenario-replicators.ts';
+import { KubeError } from '../../../system/kube/errors.ts';
 import { stopStrayWorkloads } from './stray-workloads.ts';
 
 const { signal } = new AbortController();
@@ -16,7 +19,7 @@ function fencedRegion() {
     apps: ['Deployment', 'StatefulSet', 'DaemonSet', 'ReplicaSet'],
     batch: ['CronJob', 'Job'],
     'admissionregistration.k8s.io': ['ValidatingAdmissionPolicy', 'ValidatingAdmissionPolicyBinding'],
-    'a.dev': ['Cache', 'PodSet'],
+    'a.dev': ['Cache', 'PodSet', 'Schedule'],
   });
   put(anObject('Service', 'shop/manual'));
   return {
@@ -31,7 +34,7 @@ test('a workload that only the fenced region has is scaled to zero', async () =>
   const { place, put, objects, policies } = fencedRegion();
   put(anObject('Deployment', 'shop/new', { spec: { replicas: 2 } }));
 
-  const notes = await stopStrayWorkloads(place, side, manifestOf(), signal);
+  const notes = await stopStrayWorkloads(place, side, manifestOf(), {}, signal);
 
   expect([numberAt(objects.get('Deployment.apps/shop/new'), 'spec', 'replicas'), policies()]).toEqual([
     0,
@@ -58,7 +61,7 @@ test.each(['StatefulSet', 'Service'])(
       }),
     );
 
-    const notes = await stopStrayWorkloads(place, side, manifestOf(), signal);
+    const notes = await stopStrayWorkloads(place, side, manifestOf(), {}, signal);
 
     expect(policies()).toHaveLength(2);
     expect(at(objects.get(POLICY), 'spec', 'variables')).toContainEqual({
@@ -67,8 +70,8 @@ test.each(['StatefulSet', 'Service'])(
     });
     expect(notes).toEqual([expect.stringContaining('antipode-leftovers.dr.shop')]);
 
-    const entry = { key: 'Cache.a.dev/shop/new', apiVersion: '', digest: '', resourceVersion: '', bytes: 0 };
-    expect(await stopStrayWorkloads(place, side, { ...manifestOf(), objects: [entry] }, signal)).toEqual([]);
+    const known = { key: 'Cache.a.dev/shop/new', apiVersion: '', digest: '', resourceVersion: '', bytes: 0 };
+    expect(await stopStrayWorkloads(place, side, { ...manifestOf(), objects: [known] }, {}, signal)).toEqual([]);
     expect(policies()).toEqual([]);
   },
 );
@@ -84,8 +87,65 @@ test('the workload of a cluster-scoped resource is no leftover', async () => {
     { ...place, cluster: { ...place.cluster, get } },
     side,
     manifestOf(),
+    {},
     signal,
   );
 
   expect([notes, policies()]).toEqual([[], []]);
+});
+
+const KEY = 'Schedule.a.dev/shop/nightly';
+const entry = { key: KEY, apiVersion, digest: '', resourceVersion: '', bytes: 0 };
+const listing = manifestOf({ objects: [entry] });
+const aSchedule = (metadata = {}) =>
+  anObject('Schedule', 'shop/nightly', { apiVersion, metadata: { uid: 'nightly', ...metadata } });
+
+test.for([
+  ['the survey of the region', { surveyed: listing, departed: manifestOf() }],
+  ['the departure point, if there is no survey', { departed: listing }],
+] as const)('a custom resource without a workload is held when it is in %s', async ([, had]) => {
+  const { place, put, objects } = fencedRegion();
+  put(aSchedule());
+  const before = objects.get(KEY);
+
+  const notes = await stopStrayWorkloads(place, side, manifestOf(), had, signal);
+
+  expect(at(objects.get(POLICY), 'spec', 'variables')).toContainEqual({
+    name: 'held',
+    expression: JSON.stringify(['nightly']),
+  });
+  expect(notes).toEqual([expect.stringContaining(KEY)]);
+  expect(objects.get(KEY)).toEqual(before);
+});
+
+const excluding = manifestOf({ leftOut: [{ key: KEY, reason: 'ExcludedByUser' }] });
+
+test.for([
+  { why: 'is in the incoming point', incoming: listing },
+  { why: 'is excluded now', surveyed: manifestOf(), departed: listing },
+  { why: 'was excluded when the application left', departed: excluding },
+  { why: 'is only a dependency', surveyed: manifestOf({ objects: [{ ...entry, why: { by: '', rule: '', field: '' } }] }) },
+  { why: "is another scenario's", metadata: { labels: { [SCENARIO_LABEL]: 'dr.other' } } },
+  { why: 'is exempt from the fence', metadata: { labels: { [FENCE_EXEMPT_LABEL]: 'true' } } },
+  { why: 'is being deleted', metadata: { deletionTimestamp: '2026-01-01T00:00:00Z' } },
+])(
+  'a custom resource without a workload is not held if it $why',
+  async ({ incoming = manifestOf(), surveyed = listing, departed, metadata }) => {
+    const { place, put, policies } = fencedRegion();
+    put(aSchedule(metadata));
+
+    const notes = await stopStrayWorkloads(place, side, incoming, { surveyed, departed }, signal);
+
+    expect([notes, policies()]).toEqual([[], []]);
+  },
+);
+
+test('a custom resource that cannot be read is reported, and does not hold up the move', async () => {
+  const { place } = fencedRegion();
+  const get = () => Promise.reject(new KubeError('Unavailable', 'no webhook', { cluster: 'eu-west', status: 500 }));
+  const failing = { ...place, cluster: { ...place.cluster, get } };
+
+  const notes = await stopStrayWorkloads(failing, side, manifestOf(), { departed: listing }, signal);
+
+  expect(notes).toEqual([expect.stringContaining(KEY)]);
 });
