@@ -284,12 +284,16 @@ test('the prompt says why the source cannot be ordered to fence itself', async (
   expect(stdout).toMatch(/is not fenced: .*access is denied/s);
 });
 
-test('recover isolates a Pod of the source in which the capture has found a database', async () => {
+test.each([
+  ['restores', []],
+  ['has excluded since', [HIDDEN_DATABASE.data.workload]],
+])('recover isolates a Pod of the source with a hidden database that the scenario %s', async (_, exclude) => {
   const home = await mkdtemp(join(tmpdir(), 'antipode-only-copy-'));
   onTestFinished(() => rm(home, { recursive: true }));
   const stop = new AbortController();
   const namespace = anObject('Namespace', 'shop', { metadata: { uid: 'captured' } });
-  const captured = { object: namespace, manifest: { uncopiedData: [HIDDEN_DATABASE.data] } };
+  const manifest = { uncopiedData: [HIDDEN_DATABASE.data] };
+  const captured = { object: namespace, more: [HIDDEN_DATABASE.pod], manifest };
   await makePoint(withoutKey(directoryStore(home)), 0, '', stop.signal, captured);
   const [source, target] = [enforcingRegion('eu-west'), enforcingRegion('eu-north')];
   source.put(namespace, HIDDEN_DATABASE.pod);
@@ -303,7 +307,7 @@ test('recover isolates a Pod of the source in which the capture has found a data
   const { stdout, stderr } = await run(
     ['recover', `${shop.namespace}/${shop.name}`, '--store', home, '--filename', 'new.yaml', ...flags],
     {
-      files: fileOf({}),
+      files: fileOf({ resources: { namespaces: ['shop'], exclude } }),
       cli: {
         clock: { ...systemClock, sleep },
         signal: stop.signal,

@@ -201,7 +201,9 @@ async function recover(recovery: Recovery, options: RecoverOptions, cli: CliCont
   // An earlier run may have been interrupted between the two writes.
   await recordMove(execution, cli.signal);
   const earlier = isContinued ? undefined : last;
-  const uncopiedData = lostOutsidePvcs(manifest, spec.replication.volumes).slice(0, MAX_VOLUME_STATUSES);
+  // The fence also stops what the scenario has excluded since the point.
+  const { volumes } = spec.replication;
+  const uncopiedData = lostOutsidePvcs(point.manifest, volumes).slice(0, MAX_VOLUME_STATUSES);
   const objective = localObjective({
     scenario,
     status: { ...emergencyStatus(facts), inheritedEpoch: epoch, uncopiedData },

@@ -75,6 +75,7 @@ export interface Making {
   >;
   /** Replaces the Secret. */
   readonly object?: KubeObject;
+  readonly more?: readonly KubeObject[];
 }
 
 /** Publishes a point with one Secret, as a capture at time `at` would. */
@@ -83,9 +84,10 @@ export async function makePoint(
   at: number,
   value: string,
   signal: AbortSignal,
-  { scenario = shop, objective, name, like, manifest, object = secretObject(value) }: Making = {},
+  { scenario = shop, objective, name, like, manifest, object = secretObject(value), more = [] }: Making = {},
 ): Promise<PublishedPoint> {
   const capturedAt = toRfc3339(instant(at));
+  const all = [object, ...more];
   const draft = {
     formatVersion: 1 as const,
     name: name ?? (await freeName(store, pointName(scenario, capturedAt), new Set(), signal)),
@@ -95,15 +97,13 @@ export async function makePoint(
     capturedAt,
     finishedAt: capturedAt,
     resourceVersions: {},
-    objects: [
-      {
-        key: objectKey(object),
-        apiVersion: 'v1',
-        digest: objectDigest(object),
-        resourceVersion: '7',
-        bytes: 1,
-      },
-    ],
+    objects: all.map((one) => ({
+      key: objectKey(one),
+      apiVersion: 'v1',
+      digest: objectDigest(one),
+      resourceVersion: '7',
+      bytes: 1,
+    })),
     leftOut: [],
     units: [],
     edges: [],
@@ -111,7 +111,10 @@ export async function makePoint(
     volumesWithoutData: [],
     ...manifest,
   };
-  const objects = [{ object, type: { resource: `${object.kind.toLowerCase()}s`, version: 'v1' } }];
+  const objects = all.map((one) => ({
+    object: one,
+    type: { resource: `${one.kind.toLowerCase()}s`, version: 'v1' },
+  }));
   const key = (await store.keyring?.(signal))?.keys[0];
   if (key !== undefined) return publish({ draft, objects, like: like?.manifest, key }, store, silent, signal);
   // As releases up to 0.5.0 wrote it without a key.
