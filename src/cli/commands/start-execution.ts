@@ -51,7 +51,7 @@ export interface StartOptions extends AnswerOptions, PointOptions {
 
 export const ACCEPT_EMPTY = [
   '--accept-empty <pvc...>',
-  'PVCs that may start empty because the recovery point lacks their data, as namespace/name',
+  'volumes that may start empty, and databases that may load an older backup, as namespace/name',
 ] as const;
 
 export const executionsOnly: AllowedWrites = {
