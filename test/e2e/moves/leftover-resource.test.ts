@@ -75,7 +75,10 @@ test('a leftover resource without a workload or Service cannot start a Job or a 
       versions: definition.spec.versions.map((one) => ({ ...one, name: version })),
     },
   });
-  const crds = [crdOf(group, 'Schedule', 'schedules', 'v1'), crdOf('argoproj.io', 'Workflow', 'workflows', 'v1alpha1')];
+  const crds = [
+    crdOf(group, 'Schedule', 'schedules', 'v1'),
+    crdOf('argoproj.io', 'Workflow', 'workflows', 'v1alpha1'),
+  ];
   const names = crds.map(({ metadata }) => `crd/${metadata.name}`);
   await apply(region, [aNamespace(idle), ...crds]);
   await region.kubectl(['wait', ...names, '--for=condition=Established']);
@@ -92,7 +95,8 @@ test('a leftover resource without a workload or Service cannot start a Job or a 
   };
   const outcome = (created: Promise<unknown>) => created.then(() => 'admitted', String);
   const template = { spec: { restartPolicy: 'Never', containers: [{ name: 'run', image: 'run' }] } };
-  const tryJob = (metadata: object) => outcome(create('batch/v1', 'Job', metadata, { spec: { suspend: true, template } }));
+  const tryJob = (metadata: object) =>
+    outcome(create('batch/v1', 'Job', metadata, { spec: { suspend: true, template } }));
   const tryWorkflow = (metadata: object) => outcome(create('argoproj.io/v1alpha1', 'Workflow', metadata));
   const schedule = await create(`${group}/v1`, 'Schedule', {});
   const entry = { key: objectKey(schedule), apiVersion: '', digest: '', resourceVersion: '', bytes: 0 };

@@ -71,7 +71,9 @@ test.each(['StatefulSet', 'Service'])(
     expect(notes).toEqual([expect.stringContaining('antipode-leftovers.dr.shop')]);
 
     const known = { key: 'Cache.a.dev/shop/new', apiVersion: '', digest: '', resourceVersion: '', bytes: 0 };
-    expect(await stopStrayWorkloads(place, side, { ...manifestOf(), objects: [known] }, {}, signal)).toEqual([]);
+    expect(await stopStrayWorkloads(place, side, { ...manifestOf(), objects: [known] }, {}, signal)).toEqual(
+      [],
+    );
     expect(policies()).toEqual([]);
   },
 );
@@ -124,7 +126,10 @@ test.for([
   { why: 'is in the incoming point', incoming: listing },
   { why: 'is excluded now', surveyed: manifestOf(), departed: listing },
   { why: 'was excluded when the application left', departed: excluding },
-  { why: 'is only a dependency', surveyed: manifestOf({ objects: [{ ...entry, why: { by: '', rule: '', field: '' } }] }) },
+  {
+    why: 'is only a dependency',
+    surveyed: manifestOf({ objects: [{ ...entry, why: { by: '', rule: '', field: '' } }] }),
+  },
   { why: "is another scenario's", metadata: { labels: { [SCENARIO_LABEL]: 'dr.other' } } },
   { why: 'is exempt from the fence', metadata: { labels: { [FENCE_EXEMPT_LABEL]: 'true' } } },
   { why: 'is being deleted', metadata: { deletionTimestamp: '2026-01-01T00:00:00Z' } },
@@ -142,7 +147,8 @@ test.for([
 
 test('a custom resource that cannot be read is reported, and does not hold up the move', async () => {
   const { place } = fencedRegion();
-  const get = () => Promise.reject(new KubeError('Unavailable', 'no webhook', { cluster: 'eu-west', status: 500 }));
+  const get = () =>
+    Promise.reject(new KubeError('Unavailable', 'no webhook', { cluster: 'eu-west', status: 500 }));
   const failing = { ...place, cluster: { ...place.cluster, get } };
 
   const notes = await stopStrayWorkloads(failing, side, manifestOf(), { departed: listing }, signal);

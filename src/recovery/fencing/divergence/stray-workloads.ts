@@ -76,7 +76,8 @@ export async function stopStrayWorkloads(
   await inParallel(missing, MAX_PARALLEL_REQUESTS, async (key) => {
     // Its conversion webhook may be fenced, which must not hold up the move.
     const live = await orError(liveObjects(cluster, [key], signal), KubeError, signal);
-    if (live instanceof KubeError) notes.push(`${key} is not in the recovery point, and may start: ${live.message}`);
+    if (live instanceof KubeError)
+      notes.push(`${key} is not in the recovery point, and may start: ${live.message}`);
     else unstopped.push(...live.map(({ object }) => object).filter(isOwnStray));
   });
   const heldUids = new Set<string>();
@@ -101,7 +102,9 @@ export async function stopStrayWorkloads(
 
 /** A resource such as a ScaledJob has no workload between its runs. KubeVirt's are stopped through their VMs. */
 function customKeysIn({ surveyed, departed }: Holdings, { namespaces }: Side): readonly string[] {
-  const excluded = new Set(departed?.leftOut.flatMap(({ key, reason }) => (reason === 'ExcludedByUser' ? key : [])));
+  const excluded = new Set(
+    departed?.leftOut.flatMap(({ key, reason }) => (reason === 'ExcludedByUser' ? key : [])),
+  );
   // An object that was replicated only as a dependency may be shared with other applications.
   const objects = (surveyed ?? departed)?.objects.filter(({ why }) => why === undefined) ?? [];
   return fencedKeys({ objects }, namespaces).filter((key) => {
