@@ -12,6 +12,7 @@ import { type ComparedGraph, EMPTY_GRAPH } from '../../domain/graph/diff/plan-di
 import { buildGraph } from '../../domain/graph/ordering/order.ts';
 import { describeCycle, describeUnknownEdge } from '../../domain/graph/types.ts';
 import { InvalidRulesError } from '../../domain/graph/user-rules/compile.ts';
+import { orderOf } from '../../replication/capture/build-manifest.ts';
 import { type Collection, collect, dependencyDetailsOf } from '../../replication/capture/collect.ts';
 import { containedAddresses } from '../../replication/source/addresses.ts';
 import type { Connection } from '../../system/kube/client/kubeconfig.ts';
@@ -130,7 +131,6 @@ function graphOf(spec: DRScenarioSpec, collection: Collection): SourceGraph {
   if (result.kind === 'refused-rules') return { kind: 'impossible', message: result.messages.join('; ') };
   if (result.kind === 'cycle') return { kind: 'impossible', message: describeCycle(result) };
   if (result.kind === 'unknown-edge') return { kind: 'impossible', message: describeUnknownEdge(result) };
-  const { graph } = result;
   return {
     kind: 'graph',
     missingNamespaces,
@@ -141,9 +141,7 @@ function graphOf(spec: DRScenarioSpec, collection: Collection): SourceGraph {
         key,
         bytes: Buffer.byteLength(JSON.stringify(object)),
       })),
-      units: graph.units.map(({ id, objects: members }) => ({ id, objects: [...members] })),
-      edges: graph.edges.map(({ from, to, because }) => ({ from, to, because: [...because] })),
-      longestPath: [...graph.longestPath],
+      ...orderOf(result.graph),
       leftOut: [...leftOut],
       dangling: dangling.map(({ optional: _optional, to, ...evidence }) => ({ ...evidence, to: refKey(to) })),
     },

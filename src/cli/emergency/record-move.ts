@@ -15,7 +15,7 @@ import { KubeError } from '../../system/kube/errors.ts';
 import type { JournalEntry } from './journal.ts';
 import type { EmergencyDeps } from './run-execution.ts';
 
-interface Places extends Pick<EmergencyDeps, 'target' | 'store' | 'clock' | 'log'> {
+interface Places extends Pick<EmergencyDeps, 'source' | 'target' | 'store' | 'clock' | 'log'> {
   readonly scenario: ScenarioIdentity;
   readonly isRehearsal: boolean;
   readonly fence: Placement | undefined;
@@ -78,12 +78,7 @@ export interface EarlierMoves {
 
 /** @throws KubeError */
 export async function earlierMoves(
-  {
-    store,
-    scenario,
-    source,
-    target,
-  }: Pick<Places, 'scenario' | 'target'> & Pick<EmergencyDeps, 'store' | 'source'>,
+  { store, scenario, source, target }: Pick<Places, 'store' | 'scenario' | 'source' | 'target'>,
   clock: Clock,
   signal: AbortSignal,
 ): Promise<EarlierMoves> {

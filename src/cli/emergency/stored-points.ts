@@ -9,7 +9,7 @@ import { HOLDS, MANIFESTS, nameOfKey, nameStem, stamp, stampIn } from '../../rep
 import { holdReason, summaryOf } from '../../replication/points/list.ts';
 import { readManifest } from '../../replication/points/manifest-file.ts';
 import { openPoint } from '../../replication/points/points.ts';
-import type { ScenarioName } from '../../replication/scenario.ts';
+import { isSameName, type ScenarioName } from '../../replication/scenario.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';
 import type { Store } from '../../system/store/store.ts';
 
@@ -39,9 +39,7 @@ export async function storedPoints(
     return point === undefined ? [] : [{ ...point, ...(reason !== undefined && { held: reason }) }];
   });
   const isWanted = ({ scenario: of }: StoredPoint): boolean =>
-    scenario === undefined ||
-    of === undefined ||
-    (of.namespace === scenario.namespace && of.name === scenario.name);
+    scenario === undefined || of === undefined || isSameName(of, scenario);
   // Unreadable points have no sequence number, so they come last.
   const wanted = points.flat().filter(isWanted);
   const isReadable = ({ digest }: StoredPoint): boolean => digest !== undefined;

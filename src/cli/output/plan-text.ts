@@ -52,15 +52,14 @@ export function planText(plan: Plan, style: Style): string {
     plan.missingNamespaces.length === 0
       ? []
       : [style.warning(`The source has no namespace ${plan.missingNamespaces.join(', ')}.`)],
-    plan.findings.map((finding) => style.warning(findingText(finding))),
+    plan.findings.map(({ object, message, remedy }) =>
+      style.warning(`A failover could not start: ${object}: ${message} (${remedy}).`),
+    ),
     objectivesSection(plan, style),
     [costText([plan.monthly]).trim()],
   ];
   return paragraphs(sections);
 }
-
-const findingText = ({ object, message, remedy }: Finding): string =>
-  `A failover could not start: ${object}: ${message} (${remedy}).`;
 
 export function specSection(changes: readonly SpecChange[], style: Style): readonly string[] {
   if (changes.length === 0) return ['Spec: no change'];
@@ -169,7 +168,6 @@ function edgeSection(diff: PlanDiff, short: Short, style: Style): readonly strin
   ];
 }
 
-/** The object, the field of it and the rule, on a line of its own. */
 function evidenceLine(evidence: Evidence, short: Short): string {
   const start = `      ${short(evidence.from)} `;
   const end = ` ${ruleText(evidence)}`;

@@ -60,17 +60,16 @@ export async function removeDrTest(
     const outcome = await outcomeOf(hasten(namespace, target, signal), signal);
     return `${describeRemaining(namespace)}${outcome.kind === 'refused' ? `: ${outcome.error.message}` : ''}`;
   });
+  if (namespaces.length > 0) return remaining.join('; ');
   // Delete the data sources last, because the volumes may depend on them.
-  if (namespaces.length === 0) {
-    await removeImports(target, id, signal);
-    // An interrupted refill has retained them.
-    const labelSelector = `${KEPT_LABEL}=${scenarioLabel(drTestIdentity(id))}`;
-    for (const volume of await listOf(target, PERSISTENT_VOLUMES, { labelSelector }, signal))
-      await deleteVolume(mayDelete(volume, { kind: 'Scratch' }), target, signal);
-    if ((await settingsIn(target, signal)) !== undefined)
-      await removeStaging(target, selectorOf({ owner: drTestIdentity(id) }, 'staging'), signal);
-  }
-  return namespaces.length === 0 ? undefined : remaining.join('; ');
+  await removeImports(target, id, signal);
+  // An interrupted refill has retained them.
+  const labelSelector = `${KEPT_LABEL}=${scenarioLabel(drTestIdentity(id))}`;
+  for (const volume of await listOf(target, PERSISTENT_VOLUMES, { labelSelector }, signal))
+    await deleteVolume(mayDelete(volume, { kind: 'Scratch' }), target, signal);
+  if ((await settingsIn(target, signal)) !== undefined)
+    await removeStaging(target, selectorOf({ owner: drTestIdentity(id) }, 'staging'), signal);
+  return undefined;
 }
 
 /** Keeps grace periods and finalizers from delaying the deletion of a namespace. @throws KubeError */

@@ -21,14 +21,13 @@ export interface Owner extends ScenarioIdentity {
   readonly objective?: string | undefined;
 }
 
-type OwnedRecord = z.infer<typeof ownership>;
 export type Verification = z.infer<typeof verification>;
 
 /**
  * Whether a marker or manifest belongs to this owner: the same scenario, even if it was deleted and recreated, in the
  * same objective cluster. A scenario of the same name in another cluster is a different owner.
  */
-export function isOwn({ scenario, objective }: OwnedRecord, owner: Owner): boolean {
+export function isOwn({ scenario, objective }: z.infer<typeof ownership>, owner: Owner): boolean {
   if (!isSameName(scenario, owner)) return false;
   if (scenario.uid !== undefined && scenario.uid === owner.uid) return true;
   return objective !== undefined && objective === owner.objective;

@@ -136,9 +136,8 @@ async function reconcileObject(item: ObjectRestore, signal: AbortSignal): Promis
     case 'foreign':
       return foreign(key, cluster.name, decision);
     case 'being-deleted':
-      break;
+      return nameBeingDeleted(key, decision.existing, cluster.name);
   }
-  return nameBeingDeleted(key, decision.existing, cluster.name);
 }
 
 /** @throws KubeError */

@@ -24,7 +24,6 @@ interface Inspection {
   readonly target: Target;
   readonly point: OpenPoint;
   readonly scenario: ScenarioIdentity;
-  /** Caches the target's namespaces by name. */
   readonly namespaces: Map<string, Promise<KubeObject | undefined>>;
 }
 
@@ -38,11 +37,7 @@ export async function preflight(
   const inspection: Inspection = { target, point, scenario, namespaces: new Map() };
   const objects = point.manifest.objects.flatMap(({ key }) => point.object(key) ?? []);
   // One list request covers the objects of one kind and namespace.
-  const groups = alike(objects, ({ apiVersion, kind, metadata }) => [
-    apiVersion,
-    kind,
-    metadata.namespace ?? '',
-  ]);
+  const groups = alike(objects, ({ apiVersion, kind, metadata }) => [apiVersion, kind, metadata.namespace]);
   const found = await inParallel(groups, MAX_PARALLEL_REQUESTS, async (group) => {
     const result = await orError(inspect(group, inspection, signal), KubeError, signal);
     if (!(result instanceof KubeError)) return result;

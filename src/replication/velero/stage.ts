@@ -57,21 +57,14 @@ export function stageOf(object: KubeObject): Stage {
 }
 
 function running(object: KubeObject, phase: string): Stage {
-  const isWaiting = phase.startsWith('WaitingForPluginOperations');
-  const [done, total] = isWaiting
-    ? operations(object)
-    : [itemsDone(object), numberAt(object, 'status', 'progress', 'totalItems')];
-  return { kind: 'running', part: isWaiting ? 'volumes' : 'objects', done, total };
-}
-
-const itemsDone = (object: KubeObject): number | undefined =>
-  numberAt(object, 'status', 'progress', 'itemsBackedUp') ??
-  numberAt(object, 'status', 'progress', 'itemsRestored');
-
-function operations(object: KubeObject): readonly [number | undefined, number | undefined] {
-  const stem = object.kind === 'Restore' ? 'restoreItemOperations' : 'backupItemOperations';
-  const count = (suffix: string) => numberAt(object, 'status', `${stem}${suffix}`);
-  return [(count('Completed') ?? 0) + (count('Failed') ?? 0), count('Attempted')];
+  const count = (...path: string[]) => numberAt(object, 'status', ...path);
+  if (phase.startsWith('WaitingForPluginOperations')) {
+    const stem = object.kind === 'Restore' ? 'restoreItemOperations' : 'backupItemOperations';
+    const done = (count(`${stem}Completed`) ?? 0) + (count(`${stem}Failed`) ?? 0);
+    return { kind: 'running', part: 'volumes', done, total: count(`${stem}Attempted`) };
+  }
+  const done = count('progress', 'itemsBackedUp') ?? count('progress', 'itemsRestored');
+  return { kind: 'running', part: 'objects', done, total: count('progress', 'totalItems') };
 }
 
 function validationErrors(object: KubeObject): string {

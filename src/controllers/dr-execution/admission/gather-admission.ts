@@ -87,7 +87,7 @@ export interface AdmissionWorld {
   /** Empty when there is no scenario. */
   readonly scenarioUid: string;
   /** The scenario's published DNS records. Empty if they could not be read. */
-  readonly names: readonly PublishedRecord[];
+  readonly names: readonly (PublishedTargets & { readonly hostname: string })[];
 }
 
 /** One attempt to admit an execution. */
@@ -97,8 +97,6 @@ export interface AdmissionPass {
   readonly cache: Cache;
   readonly deps: ExecutionDeps;
 }
-
-type PublishedRecord = PublishedTargets & { readonly hostname: string };
 
 type AdmissionDeps = Pick<ExecutionDeps, 'objective' | 'accessPolicy' | 'storePlace'> & {
   readonly clock: Pick<Clock, 'now'>;

@@ -32,10 +32,9 @@ export interface ObjectDryRunResult {
   readonly changes?: readonly MissingDependency[];
 }
 
-type Verdict = ObjectDryRunResult['verdict'];
 /** The result of one request: the target's verdict, or a blocker. */
 export type DryRunAnswer =
-  | (Exclude<Verdict, { kind: 'refused' }> & {
+  | (Exclude<ObjectDryRunResult['verdict'], { kind: 'refused' }> & {
       readonly note?: string | undefined;
       readonly written?: KubeObject | undefined;
     } & Pick<ObjectDryRunResult, 'doubt' | 'pod'>)

@@ -221,9 +221,8 @@ export class ObjectDryRunner {
       case 'foreign':
         return { kind: 'obstacle', obstacle: foreign(key, cluster, decision) };
       case 'being-deleted':
-        break;
+        return { kind: 'obstacle', obstacle: nameBeingDeleted(key, decision.existing, cluster) };
     }
-    return { kind: 'obstacle', obstacle: nameBeingDeleted(key, decision.existing, cluster) };
   }
 
   /** A PVC is replaced, not updated, so it needs no dry run. @throws KubeError */

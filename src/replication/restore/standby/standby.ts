@@ -29,7 +29,6 @@ import {
 import { onlyStandby } from './guard.ts';
 import { type Live, listScenarioObjects } from './live.ts';
 
-/** The inputs for reconciling a standby. */
 interface StandbyInputs extends Pick<StandbyRequest, 'scenario' | 'kinds' | 'isPruning'> {
   /** The point, transformed for the recovery region. */
   readonly point: TransformedPoint;
@@ -37,7 +36,7 @@ interface StandbyInputs extends Pick<StandbyRequest, 'scenario' | 'kinds' | 'isP
   readonly log: Log;
 }
 
-/** The maximum number of concurrent requests that only prepare for a failover. */
+/** The maximum number of concurrent requests that only prepare for a failover, or remove its standby. */
 const PARALLEL = 4;
 
 /**
@@ -144,10 +143,6 @@ export async function keepStandby(standby: StandbyInputs, signal: AbortSignal): 
   const toWrite = new Set(keys.flatMap((kind) => keysOf(decisions, kind)).filter((key) => !blocked.has(key)));
   const written = await writeStandby(standby, desired.objects, toWrite, signal);
   const removal = await removeStandbyObjects(target, isPruning ? toPrune(live, desired) : [], signal);
-  const unfinished = keysOf(decisions, 'being-deleted').map((key) => ({
-    object: key,
-    message: BEING_DELETED,
-  }));
   return {
     ...base,
     applied: asDesired + written.kept.length,
@@ -156,7 +151,7 @@ export async function keepStandby(standby: StandbyInputs, signal: AbortSignal): 
     differences: [
       ...blockers.map(difference),
       ...[...desired.failed].map(([object, message]) => ({ object, message })),
-      ...unfinished,
+      ...keysOf(decisions, 'being-deleted').map((object) => ({ object, message: BEING_DELETED })),
       ...written.differences,
       ...removal.problems,
     ],
@@ -184,8 +179,6 @@ function repairs(decisions: Decisions, kept: ReadonlySet<string>): readonly Diff
 // Removes standby objects. Each delete has uid and resourceVersion preconditions, so an object that has since been
 // activated or replaced is never removed.
 
-const MAX_CONCURRENT_DELETES = 4;
-
 /** @throws KubeError when the cluster does not answer, and the reason of `signal` */
 async function removeStandbyObjects(
   cluster: Cluster,
@@ -194,7 +187,7 @@ async function removeStandbyObjects(
 ): Promise<Removal> {
   const removed: string[] = [];
   const problems: Difference[] = [];
-  await inParallel(found, MAX_CONCURRENT_DELETES, async ({ object, type }) => {
+  await inParallel(found, PARALLEL, async ({ object, type }) => {
     const { uid, resourceVersion } = object.metadata;
     if (uid === undefined || resourceVersion === undefined) return;
     const text = objectKey(object);

@@ -9,7 +9,7 @@ import type { Instant } from '../../../domain/base/time.ts';
 import { pvcsSharingFiles, separationWarnings } from '../../../domain/data/volumes/same-storage.ts';
 import { isBoundTo } from '../../../domain/data/volumes/volume-binding.ts';
 import { excludedSince } from '../../../domain/executions/protection/excluded-since.ts';
-import { kindName } from '../../../domain/objects/kinds.ts';
+import { kindName, kindOf, kindOfRef } from '../../../domain/objects/kinds.ts';
 import type { PointManifest, PointObject } from '../../../domain/objects/point-format/point.ts';
 import type { ResourceType } from '../../../system/kube/cluster.ts';
 import { refTo } from '../../../system/kube/confined-cluster.ts';
@@ -181,12 +181,9 @@ export interface Archived {
 }
 
 export function archiveReader({ objects, types, hidden }: Archived): SourceReader {
-  const known = new Map(types.map((type) => [kindName(type.group, type.kind), type]));
+  const known = new Map(types.map((type) => [kindOfRef(type), type]));
   const visible = new Map([...objects].filter(([key]) => !hidden.has(key)));
-  for (const object of visible.values()) {
-    const id = kindName(groupOf(object.apiVersion), object.kind);
-    if (!known.has(id)) known.set(id, typeOf(object));
-  }
+  for (const object of visible.values()) known.getOrInsertComputed(kindOf(object), () => typeOf(object));
   const lookup = (group: string, kind: string) => known.get(kindName(group, kind));
   return {
     kinds: { all: [...known.values()], lookup, failed: [] },
@@ -194,15 +191,13 @@ export function archiveReader({ objects, types, hidden }: Archived): SourceReade
     list: async (type, namespace) => ({
       items: [...visible.values()].filter(
         (object) =>
-          isOfType(object, type) && (namespace === undefined || object.metadata.namespace === namespace),
+          kindOf(object) === kindOfRef(type) &&
+          (namespace === undefined || object.metadata.namespace === namespace),
       ),
       resourceVersion: '',
     }),
   };
 }
-
-const isOfType = ({ apiVersion, kind }: KubeObject, type: ResourceType): boolean =>
-  kind === type.kind && groupOf(apiVersion) === type.group;
 
 /** Infers a type from an object. The plural name is a guess, which collection never uses. */
 export function typeOf({ apiVersion, kind, metadata }: KubeObject): ResourceType {

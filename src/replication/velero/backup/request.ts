@@ -98,7 +98,7 @@ function backupSpec({ spec, settings, namespaces, types }: BackupRequest): objec
     // Always set explicitly, because the Velero server may have a different default.
     snapshotMoveData: takesData && velero.snapshotMoveData,
     ...(velero.dataMover === undefined ? {} : { datamover: velero.dataMover }),
-    csiSnapshotTimeout: goDuration(spec.replication.volumes.snapshotTimeout),
+    csiSnapshotTimeout: formatDuration(parseDuration(spec.replication.volumes.snapshotTimeout) ?? minutes(5)),
     itemOperationTimeout: `${ITEM_OPERATION_HOURS}h0m0s`,
   };
 }
@@ -106,8 +106,6 @@ function backupSpec({ spec, settings, namespaces, types }: BackupRequest): objec
 /** Velero cannot exclude the data of individual PVCs: it copies all or none. */
 export const wantsData = ({ replication }: DRScenarioSpec): boolean =>
   replication.volumes.strategy !== 'Exclude';
-
-const goDuration = (text: string): string => formatDuration(parseDuration(text) ?? minutes(5));
 
 /** Whether an existing Backup was created for the same request, at any time. */
 export function isSameRequest(existing: KubeObject, requested: KubeObject): boolean {

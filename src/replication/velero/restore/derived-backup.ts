@@ -7,6 +7,7 @@ import { gzipSync } from 'node:zlib';
 import { fieldsAt, textAt } from '../../../api/fields.ts';
 import { annotated, groupOf, type KubeObject, withMetadata } from '../../../api/object.ts';
 import { isRestoredByVelero } from '../../../domain/data/volumes/methods.ts';
+import { kindOf } from '../../../domain/objects/kinds.ts';
 import type { PointManifest } from '../../../domain/objects/point-format/point.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { assertMayCreate } from '../../../system/kube/confined-cluster.ts';
@@ -139,9 +140,6 @@ function derivedRecord({ name, scenario, settings, keys }: Derivation, original:
 
 const UPLOAD_NAME = 'velero.io/data-upload-name';
 
-const isPvc = ({ apiVersion, kind }: KubeObject): boolean =>
-  kind === 'PersistentVolumeClaim' && groupOf(apiVersion) === '';
-
 /**
  * Returns the keys of the PVCs that Velero must not create, because they would bind to any available volume.
  * @param manifest after the transforms for the recovery region
@@ -159,7 +157,7 @@ export function withUpload(captured: KubeObject, prepared: KubeObject): KubeObje
 }
 
 function uploadName(object: KubeObject): string | undefined {
-  return isPvc(object) ? object.metadata.annotations?.[UPLOAD_NAME] : undefined;
+  return kindOf(object) === 'PersistentVolumeClaim' ? object.metadata.annotations?.[UPLOAD_NAME] : undefined;
 }
 
 export interface MovedData {

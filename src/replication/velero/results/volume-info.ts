@@ -48,10 +48,9 @@ export interface PointPvc {
  * @param wanted whether the scenario replicates volume data
  */
 export function volumesOf(pvcs: readonly PointPvc[], info: unknown, wanted: boolean): readonly PointVolume[] {
-  const entries = arrayAt(info);
   return pvcs.map(({ key: claim, isBlock }) => {
-    const entry = entries.find((candidate) => claimOf(candidate) === claim);
     if (!wanted) return excluded(claim, 'spec.replication.volumes excludes the data of all PVCs');
+    const entry = arrayAt(info).find((candidate) => claimOf(candidate) === claim);
     if (entry === undefined)
       return excluded(
         claim,
