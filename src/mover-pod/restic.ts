@@ -96,7 +96,7 @@ export function createRestic(task: MoverTask, scratch: string, context: MoverCon
     let stopped: MoverFailure | undefined;
     let stoppedAt = clock.tick();
     const isReading = readMonitor(child.pid);
-    const watchdog = setInterval(() => {
+    using _watchdog = setInterval(() => {
       if (isReading()) output.moved();
       if (stopped !== undefined) {
         if (between(stoppedAt, clock.tick()) > KILL_AFTER) child.kill('SIGKILL');
@@ -114,11 +114,7 @@ export function createRestic(task: MoverTask, scratch: string, context: MoverCon
       // restic removes its lock on SIGINT.
       child.kill('SIGINT');
     }, 100);
-    try {
-      await once(child, 'close');
-    } finally {
-      clearInterval(watchdog);
-    }
+    await once(child, 'close');
     return { ...output.read(), code: child.exitCode, stopped };
   };
   return async (args, options) => {
