@@ -31,7 +31,7 @@ import { withUnlock } from './locks.ts';
 import { unlessStaleIndex } from './prune.ts';
 import { intactReplacement } from './replacement.ts';
 import { EXIT, failureOf, query, type Restic, type ResticRun } from './restic.ts';
-import { boundariesOf, isDiskFull, lacksOnlyOwners, RESTORE_FLAGS } from './restore.ts';
+import { boundariesOf, isDiskFull, isAcceptable, RESTORE_FLAGS } from './restore.ts';
 
 interface Place {
   readonly volume: string;
@@ -93,7 +93,7 @@ async function attempt(operation: PutBackOperation, place: Place): Promise<Mover
 function check(run: ResticRun): void {
   const full = run.fileErrors.find(isDiskFull);
   if (full !== undefined) throw new MoverError(failure('VolumeFull', full.message));
-  if (run.code !== EXIT.ok && !lacksOnlyOwners(run)) throw new MoverError(failureOf(run));
+  if (!isAcceptable(run)) throw new MoverError(failureOf(run));
 }
 
 /** The attempts of one restore may have used different repositories. */

@@ -90,7 +90,7 @@ export async function restore(operation: RestoreOperation, place: RestorePlace):
   markUnwritten(run, target);
   const full = run.fileErrors.find(isDiskFull);
   if (full !== undefined) return failure('VolumeFull', full.message.replace(volume, ''));
-  if (run.code !== EXIT.ok && !lacksOnlyOwners(run)) return failureOf(run);
+  if (!isAcceptable(run)) return failureOf(run);
   // As with restic for other files, storage without ACLs does not fail the restore.
   if (root.attributes !== undefined)
     await writeAttributes(volume, root.attributes).catch((error: unknown) =>
@@ -151,7 +151,7 @@ async function download(
   ];
   const from = async (index: number): Promise<ResticRun> => {
     const run = await restic(['restore', ...(passes[index] ?? []), ...flags], { progress: {} });
-    if (run.code !== EXIT.ok && !lacksOnlyOwners(run)) return run;
+    if (!isAcceptable(run)) return run;
     // If the snapshot has nothing outside its overlay, restic restores nothing, and then deletes nothing either.
     if (index === batches.length && patterns === undefined && hasNoEntries(run))
       removeAll({ root, skipped: others });
@@ -179,19 +179,12 @@ function markUnwritten({ code, fileErrors }: ResticRun, volume: Volume): void {
   if (code !== EXIT.ok && fileErrors.length > 0) markSlice(volume, WHOLE);
 }
 
-/** restic prints its summary only if it got through the whole snapshot. */
-export const lacksOnlyOwners = ({
-  code,
-  stopped,
-  summary,
-  fileErrors,
-  wasChownRefused,
-}: ResticRun): boolean =>
-  wasChownRefused &&
-  code === EXIT.failed &&
-  stopped === undefined &&
-  summary !== undefined &&
-  fileErrors.length === 0;
+/** Whether it succeeded, or lacks only owners. restic prints its summary only if it got through the whole snapshot. */
+export function isAcceptable({ code, stopped, summary, fileErrors, wasChownRefused }: ResticRun): boolean {
+  if (code === EXIT.ok) return true;
+  const hasFinished = code === EXIT.failed && stopped === undefined && summary !== undefined;
+  return hasFinished && wasChownRefused && fileErrors.length === 0;
+}
 
 /**
  * Removes the files that restic would update wrongly in place. It does not separate files that are no longer
