@@ -71,17 +71,6 @@ const partOf = ([key]: Version): number => crc32(key) % PARTS;
 const pairOf = (a: Version, b: Version): string =>
   `${partOf(a)} ${createHash('sha256').update([a, b].map(lineOf).toSorted().join()).digest('base64').slice(0, 16)}`;
 
-export interface Differences {
-  /** Lines of `change`. */
-  readonly changed: Spool;
-  /** The keys of those that the target has, and of the objects that only it has, as JSON. */
-  readonly replaced: Spool;
-  readonly extra: Spool;
-  /** The pairs that still hold. */
-  readonly pairs: Spool;
-  readonly unchanged: number;
-}
-
 interface Buckets {
   readonly rclone: Rclone;
   readonly from: string;
@@ -90,10 +79,7 @@ interface Buckets {
 }
 
 /** @param isReversed whether the source may have pairs from copies in the other direction. @throws MoverError */
-async function compareBuckets(
-  { rclone, from, to, scratch }: Buckets,
-  isReversed: boolean,
-): Promise<Differences> {
+async function compareBuckets({ rclone, from, to, scratch }: Buckets, isReversed: boolean) {
   const spool = (name: string): Spool => new Spool(scratch, name);
   const parts = Array.from({ length: PARTS }, (_, index) => ({
     objects: spool(`from-${index}`),
@@ -112,9 +98,12 @@ async function compareBuckets(
     ),
   ]);
   const found = {
+    /** Lines of `change`. */
     changed: spool('changed'),
+    /** The keys of those that the target has, and of the objects that only it has, as JSON. */
     replaced: spool('replaced'),
     extra: spool('extra'),
+    /** The pairs that still hold. */
     pairs: spool('pairs'),
     unchanged: 0,
   };
