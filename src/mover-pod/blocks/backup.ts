@@ -36,16 +36,13 @@ import type { BlockPlace } from './place.ts';
 import { fingerprintOf, readSamples, shortHashOf, withZerosIn } from './samples.ts';
 import { type Block, blocksOf, ZoneTable } from './zone-table.ts';
 
-interface FreeSpace {
+interface Copying extends BlockPlace {
   readonly skipped: readonly Range[];
   /**
    * The parent skipped these blocks, and this copy does not. All are stored: tracking does not report one that was
    * written before its allocation was committed, and a pre-filled device needs even the zeros.
    */
   readonly allocated: readonly Range[];
-}
-
-interface Copying extends BlockPlace, FreeSpace {
   readonly image: BlockImage;
   /** Undefined if the image is new. */
   readonly parent: ImageReader | undefined;
@@ -212,7 +209,7 @@ async function copyZones(tracked: readonly Range[] | undefined, writer: ImageWri
   return { changed, unmerged };
 }
 
-interface ZoneWork extends Pick<FreeSpace, 'allocated'> {
+interface ZoneWork extends Pick<Copying, 'allocated'> {
   /** The other blocks that may have changed. */
   readonly candidates: readonly Range[];
   readonly isTracked: boolean;
