@@ -192,11 +192,9 @@ async function apply(
   const folders = { volume, downloaded: join(work.path, DOWNLOADED), replaced: join(work.path, id) };
   const target = join(folders.downloaded, paths === undefined ? '' : FILES);
   const args = ['restore', snapshot, `--target=${target}`, '--overwrite=if-changed', ...RESTORE_FLAGS];
+  const boundaries = await boundariesOf({ snapshot, files }, restic, memoryBytes);
   // Each run omits one batch less than the one before it, and skips the files that it finds.
-  for (const omitted of [
-    ...(await boundariesOf({ snapshot, files }, restic, memoryBytes)).toReversed(),
-    [],
-  ]) {
+  for (const omitted of [...boundaries.toReversed(), []]) {
     const patterns = [...(paths?.map(patternOf) ?? ['/*']), ...omitted.map((one) => `!${one}`)];
     check(await restic([...args, ...patterns.map((one) => `--include=${one}`)], { progress: {} }));
   }

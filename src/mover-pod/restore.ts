@@ -75,12 +75,9 @@ export async function restore(operation: RestoreOperation, place: RestorePlace):
     : batchesAt(await boundariesOf(operation, restic, place.memoryBytes));
   const overwrite = canTrustTimestamps || batches.length > 0 ? 'if-changed' : 'always';
   let run = await download(operation, { overwrite, batches, patterns: selection?.patterns }, target, restic);
+  const hasFailed = run.code !== EXIT.ok && run.stopped === undefined;
   // Damage is confirmed by comparing content, because restic also sets the times of files that it failed to write.
-  if (
-    run.code !== EXIT.ok &&
-    run.stopped === undefined &&
-    (run.damage !== undefined || removeObstacles(run.fileErrors, target))
-  ) {
+  if (hasFailed && (run.damage !== undefined || removeObstacles(run.fileErrors, target))) {
     // The first pass has joined the hard links again.
     unlinkForRecreation(target, canTrustTimestamps);
     // The second pass may be stopped before it reaches the files that the first failed to write.

@@ -116,11 +116,8 @@ async function writeLayer(
   if (!existsSync(files.pathOf(name))) throw damaged(name);
   await using file = await open(files.pathOf(name), 'r');
   const buffer = Buffer.alloc(Math.min(BUFFER_BLOCKS, layer.blocks) * BLOCK);
-  for (const { entry, start, end } of runsOf(
-    index,
-    layer.blocks,
-    selection && ((block) => selection.isWanted(block, layer)),
-  )) {
+  const isWanted = selection && ((block: number) => selection.isWanted(block, layer));
+  for (const { entry, start, end } of runsOf(index, layer.blocks, isWanted)) {
     const data = buffer.subarray(0, (end - start) * BLOCK);
     readSync(file.fd, data, 0, data.length, entry * BLOCK);
     for (const { number, hash } of blocksOf({ start, data }))
@@ -141,11 +138,8 @@ export async function restoreBlocks(
   if (device.bytes < bytes)
     return failure('VolumeFull', `it has ${device.bytes} bytes, and the copy ${bytes}`);
   const others = held.filter((other) => other !== snapshot);
-  if (
-    others.length === 0 &&
-    reread === undefined &&
-    operation.fingerprint === fingerprintOf(await readSamples(device, bytes))
-  )
+  const mayBeCurrent = others.length === 0 && reread === undefined;
+  if (mayBeCurrent && operation.fingerprint === fingerprintOf(await readSamples(device, bytes)))
     return {
       kind: 'Restored',
       snapshot,
