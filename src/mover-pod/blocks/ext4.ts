@@ -58,18 +58,12 @@ export async function freeRanges(device: Device): Promise<readonly Range[]> {
   };
   const inodes = await readBlock(device, (await readBlock(device, table.start)).readUInt32LE(8));
   const extentTree = inodes.subarray((JOURNAL_INODE - 1) * inodeBytes).subarray(40, 100);
-  const isRead = await visitJournal(
-    device,
-    extentTree,
-    (block) => block < table.end || byBitmap.has(block),
-    add,
-  );
+  const isLayoutOrBitmap = (block: number): boolean => block < table.end || byBitmap.has(block);
+  const isRead = await visitJournal(device, extentTree, isLayoutOrBitmap, add);
   if (!isRead || !isSupported) return [];
   const partlyUsed = groups.filter(({ hasBitmap, freeCount }) => hasBitmap && freeCount >= MIN_BLOCKS);
-  for await (const extent of device.read(
-    partlyUsed.map(({ bitmap }) => ({ start: bitmap, end: bitmap + 1 })),
-  ))
-    add(extent);
+  const bitmaps = partlyUsed.map(({ bitmap }) => ({ start: bitmap, end: bitmap + 1 }));
+  for await (const extent of device.read(bitmaps)) add(extent);
 
   const free: Range[] = [];
   for (const [number, { usedUntil, freeCount }] of groups.entries()) {
