@@ -4,7 +4,7 @@ import { definedFields } from '../../../api/fields.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { ReplicatorStatus } from '../../../api/v1alpha1/dr-scenario-replicators.ts';
 import type { DRScenarioReason } from '../../../api/v1alpha1/reasons/dr-scenario.ts';
-import type { ConditionUpdate } from '../../base/conditions.ts';
+import { type ConditionUpdate, conditionUpdate } from '../../base/conditions.ts';
 import { counted } from '../../base/first-few.ts';
 import { replicatorMethodOf, replicatorsOf } from '../../records/scenario/replicator-subjects.ts';
 import { isVerified, type VerifiablePoint } from '../points/point-data.ts';
@@ -62,19 +62,10 @@ export function replicatorsCondition(statuses: readonly ReplicatorStatus[]): Con
   ];
   const [worst] = problems;
   const type = 'ReplicatorsReady';
-  return worst === undefined
-    ? {
-        type,
-        status: 'True',
-        reason: 'ReplicatorsCurrent',
-        message: `${counted(statuses.length, 'replicator')} replicating`,
-      }
-    : {
-        type,
-        status: 'False',
-        reason: worst.reason,
-        message: problems.map(({ name, message }) => `${name}: ${message}`).join('; '),
-      };
+  const replicating = `${counted(statuses.length, 'replicator')} replicating`;
+  if (worst === undefined) return conditionUpdate(type, 'True', 'ReplicatorsCurrent', replicating);
+  const message = problems.map((one) => `${one.name}: ${one.message}`).join('; ');
+  return conditionUpdate(type, 'False', worst.reason, message);
 }
 
 /** @returns why a planned move could not hand over every replicator, or undefined if it can */
