@@ -28,20 +28,15 @@ export function storageOf(spec: Fields | undefined): Storage | undefined {
   const kind = Object.keys(spec ?? {}).find((field) => VOLUME_TYPES.has(field));
   const source = kind === undefined ? undefined : fieldsAt(spec, kind);
   if (kind === undefined || source === undefined) return undefined;
-  const isNetworkStorage = VOLUME_TYPES.get(kind) === 'served';
-  const servers = serversOf(source);
-  const serverPath = describePath(source);
+  const location = describeLocation(source);
   return {
     id:
       VOLUME_TYPES.get(kind) === 'node' || UNIDENTIFIABLE_TYPES.has(kind)
         ? undefined
         : `${kind} ${canonicalText(source, MOUNT_FIELDS)}`,
-    providers: [kind, ...servers],
-    description:
-      servers.length === 0 && serverPath === ''
-        ? kind
-        : `${kind} ${[servers[0], serverPath].filter(Boolean).join(':')}`,
-    isNetworkStorage,
+    providers: [kind, ...serversOf(source)],
+    description: location === '' ? kind : `${kind} ${location}`,
+    isNetworkStorage: VOLUME_TYPES.get(kind) === 'served',
   };
 }
 
@@ -107,11 +102,10 @@ function csiStorage(csi: Fields, accessModes: readonly unknown[]): Storage {
     ),
   );
   const servers = serversOf(locationAttributes);
-  const serverPath = describePath(locationAttributes);
   return {
     id: `csi ${driver} ${servers.length === 0 ? handle : ''} ${canonicalText(locationAttributes, new Set())}`,
     providers: [driver, ...servers],
-    description: `${driver} ${servers.length === 0 ? handle : [servers[0], serverPath].filter(Boolean).join(':')}`,
+    description: `${driver} ${servers.length === 0 ? handle : describeLocation(locationAttributes)}`,
     isNetworkStorage:
       servers.length > 0 ||
       accessModes.some((mode) => mode !== 'ReadWriteOnce' && mode !== 'ReadWriteOncePod'),
@@ -137,12 +131,13 @@ function hostIn(text: string): string {
   return (isIpv6 ? host : host.replace(/:\d+$/, '')).toLowerCase();
 }
 
-/** Describes the path on the server, for messages. */
-function describePath(source: Fields): string {
+/** Describes the first server and the path on it, for messages. */
+function describeLocation(source: Fields): string {
   const { path, share, subdir, shareName, sharename, iqn, image, source: unc } = source;
   const inUnc = typeof unc === 'string' ? unc.replace(/^[\\/]+[^\\/]+/, '') : undefined;
   const texts = [path, share, inUnc, shareName, sharename, iqn, image, subdir];
-  return texts.filter((text) => typeof text === 'string' && text !== '').join('/');
+  const onServer = texts.filter((text) => typeof text === 'string' && text !== '').join('/');
+  return [serversOf(source)[0], onServer].filter(Boolean).join(':');
 }
 
 /** Serialises a value independently of field order, ignoring trailing slashes in paths. */
