@@ -152,15 +152,8 @@ export interface MoverHost {
   exit(last: LastResult): void;
 }
 
-export interface TaskServer {
-  readonly onLine: (line: string) => void;
-  readonly onTick: () => void;
-  /** Takes no more tasks, and exits when the running ones have ended. */
-  readonly finish: () => void;
-}
-
 /** The mover's side. */
-export function serveTasks(taskFile: unknown, host: MoverHost): TaskServer {
+export function serveTasks(taskFile: unknown, host: MoverHost) {
   let last: LastResult = failure('Interrupted', 'the Pod got no task');
   let [running, silentTicks, hasContact, isFinishing] = [0, 0, false, false];
   let lastAnswer: string | undefined;
@@ -185,8 +178,9 @@ export function serveTasks(taskFile: unknown, host: MoverHost): TaskServer {
   };
   start(taskFile);
   return {
+    /** Takes no more tasks, and exits when the running ones have ended. */
     finish,
-    onLine: (line) => {
+    onLine: (line: string): void => {
       if (isFinishing) return;
       start(parseJson(line));
       // The first task may have ended before the operator was listening.
@@ -195,7 +189,7 @@ export function serveTasks(taskFile: unknown, host: MoverHost): TaskServer {
       else if (running === 0) host.print(HEARTBEAT);
       [hasContact, silentTicks] = [true, 0];
     },
-    onTick: () => {
+    onTick: (): void => {
       silentTicks += 1;
       if (silentTicks >= SILENT_TICKS[hasContact ? 'afterContact' : 'beforeContact']) finish();
     },

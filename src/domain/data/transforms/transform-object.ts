@@ -196,17 +196,11 @@ function mergeStringData(object: KubeObject): KubeObject {
   return { ...others, data: { ...data, ...Object.fromEntries(encoded) } };
 }
 
-export interface TransformedObjects {
-  /** By key in the source. */
-  readonly outcomes: ReadonlyMap<string, Transformed>;
-  readonly warnings: readonly string[];
-}
-
-/** Transforms all objects of a recovery point for the recovery region. The result does not depend on their order. */
-export function transformObjects(
-  objects: readonly KubeObject[],
-  compiled: CompiledTransforms,
-): TransformedObjects {
+/**
+ * Transforms all objects of a recovery point for the recovery region. The result does not depend on their order.
+ * @returns the outcomes by key in the source, and warnings
+ */
+export function transformObjects(objects: readonly KubeObject[], compiled: CompiledTransforms) {
   const { matches, warnings } = matchesOf(compiled.transforms, objects);
   const mentions = mentionFinder(compiled.namespaces.to);
   const outcomes = new Map<string, Transformed>();

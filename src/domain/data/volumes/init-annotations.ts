@@ -18,17 +18,12 @@ const INIT_ANNOTATIONS: readonly { readonly annotation: string; readonly value?:
   { annotation: 'cdi.kubevirt.io/storage.pod.phase', value: 'Succeeded' },
 ];
 
-export interface StrippedPvc {
-  readonly claim: KubeObject;
-  /** The removed annotations, each as `name: value`. */
-  readonly removed: readonly string[];
-}
-
 /**
  * @param claim a PVC that is empty or will be created empty
  * @param existing the PVC, if it already exists. Its annotations show whether the operator has initialised it since.
+ * @returns also the removed annotations, each as `name: value`
  */
-export function withoutInitAnnotations(claim: KubeObject, existing?: KubeObject): StrippedPvc {
+export function withoutInitAnnotations(claim: KubeObject, existing?: KubeObject) {
   const { annotations = {}, ...metadata } = claim.metadata;
   const stale = INIT_ANNOTATIONS.filter(({ annotation, value }) => {
     const actual = annotations[annotation];

@@ -166,22 +166,16 @@ export interface PendingPvc {
   readonly workload: Workload;
 }
 
-export interface NodeChoice {
-  readonly pvc: KubeObject;
-  /** Undefined if no node qualifies. */
-  readonly node: string | undefined;
-}
-
 /**
  * Chooses the nodes on which volumes are created before their Pods may exist, in place of the scheduler. It follows the
  * workload's node constraints and spread, but knows nothing about free capacity.
- * @returns a choice for each PVC that has no node yet
+ * @returns a choice for each PVC that has no node yet. Its node is undefined if none qualifies.
  */
 export function selectNodes(
   pending: readonly PendingPvc[],
   nodes: readonly KubeObject[],
   csiNodes: readonly KubeObject[],
-): readonly NodeChoice[] {
+): readonly { readonly pvc: KubeObject; readonly node: string | undefined }[] {
   const zoneOf = new Map(nodes.map(({ metadata }) => [metadata.name, metadata.labels?.[ZONE_LABEL]]));
   const selected = new Map<string, Placed & { readonly node: string }>();
   const pvcsPerNode = new Map<string, number>();

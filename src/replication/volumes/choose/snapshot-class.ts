@@ -41,15 +41,11 @@ const DEFAULT_CLASS_ANNOTATIONS = [
   'groupsnapshot.storage.kubernetes.io/is-default-class',
 ];
 
-export interface DriverClasses {
-  /** Names, sorted. */
-  readonly all: readonly string[];
-  /** The driver's default class, or else its only one. */
-  readonly standard: string | undefined;
-}
-
-/** @param classes all of the same kind, for any driver */
-export function classesOf(driver: string, classes: readonly KubeObject[]): DriverClasses {
+/**
+ * @param classes all of the same kind, for any driver
+ * @returns the sorted names of the driver's classes, and as `standard` its default class, or else its only one
+ */
+export function classesOf(driver: string, classes: readonly KubeObject[]) {
   const matching = classes.filter((object) => textAt(object, 'driver') === driver);
   const all = matching.map(({ metadata }) => metadata.name).toSorted();
   const isDefault = ({ metadata: { annotations } }: KubeObject): boolean =>

@@ -7,7 +7,6 @@
 import { isPresent, type KubeObject } from '../../../api/object.ts';
 import { type Data, mayDelete, type Permit } from '../../../domain/executions/deletion/may-delete.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
-import type { KubeError } from '../../../system/kube/errors.ts';
 import { type KindName, listOf } from '../../../system/kube/requests.ts';
 import { inParallel } from '../../../system/runtime/parallel.ts';
 import { StoreError } from '../../../system/store/store.ts';
@@ -34,15 +33,10 @@ const CONCURRENCY = 16;
 /** What is known about an object that was created for a recovery point. Undefined while the point needs it. */
 type EvidenceOf = (point: string, object: KubeObject) => Data | undefined | Promise<Data | undefined>;
 
-export interface Removed {
-  /** Names of the recovery points whose snapshots were removed. */
-  readonly points: readonly string[];
-  readonly failed: readonly KubeError[];
-}
-
 /**
  * Deletes this owner's snapshots, with their data, where the evidence allows it. A failure to delete group
  * snapshots does not block the deletion of single ones.
+ * @returns the names of the recovery points whose snapshots were removed, and the errors
  */
 export async function removeSnapshots(
   creator: PointOwner,
@@ -50,7 +44,7 @@ export async function removeSnapshots(
   source: Cluster,
   late: LateContents,
   signal: AbortSignal,
-): Promise<Removed> {
+) {
   const points = new Set<string>();
   const labelSelector = selectorOf(creator, 'point');
   const obsolete = async (kind: KindName): Promise<readonly Permit<KubeObject>[]> => {
