@@ -55,15 +55,10 @@ export async function checkVolume(
     case 'restored':
       return { needsClass: false, findings: [], expected: captured };
     case 'waits': {
-      const missing = {
-        sourceVolume: volume?.volume,
-        name: textAt(captured, 'spec', 'volumeName'),
-        why: placement.why,
-      };
-      const findings = [
-        { ...finding(describeMissingVolume(missing, manifest, region)), lacksVolume: true as const },
-      ];
-      return { needsClass: false, findings, expected: captured };
+      const name = textAt(captured, 'spec', 'volumeName');
+      const missing = { sourceVolume: volume?.volume, name, why: placement.why };
+      const why = describeMissingVolume(missing, manifest, region);
+      return { needsClass: false, findings: [{ ...finding(why), lacksVolume: true }], expected: captured };
     }
     case 'given-another':
       return { needsClass: true, findings: [finding(describeUnwantedBinding(placement.volume, region))] };
@@ -75,8 +70,6 @@ export async function checkVolume(
     return { ...NO_FINDINGS, expected: asEmptyPvc(claim, manifest).object };
   // Only the mover fills the volume before the PVC exists.
   const keepsSource = volume.strategy === 'Mover' && !mayBeSnapshotView(claim);
-  return {
-    ...NO_FINDINGS,
-    expected: keepsSource ? claim : withSpec(withoutSource(claim), { selector: undefined }),
-  };
+  const expected = keepsSource ? claim : withSpec(withoutSource(claim), { selector: undefined });
+  return { ...NO_FINDINGS, expected };
 }
