@@ -52,13 +52,9 @@ async function classifyBound(
     return { kind: 'kept', message: `it has its own volume, PersistentVolume ${name}`, isShared: true };
   if (boundVolume === undefined || !predates(boundVolume, pvc))
     return { kind: 'empty', message: volume?.reason ?? 'its data is not in the recovery point' };
-  return isIntended(pvc, boundVolume)
-    ? {
-        kind: 'kept',
-        message: `it has PersistentVolume ${name}, which was reserved for it`,
-        isShared: false,
-      }
-    : wrongVolume(boundVolume, target);
+  if (!isIntended(pvc, boundVolume)) return wrongVolume(boundVolume, target);
+  const message = `it has PersistentVolume ${name}, which was reserved for it`;
+  return { kind: 'kept', message, isShared: false };
 }
 
 /** Whether the volume is on the same storage as in the source, or Antipode recreated it for the PVC. */
