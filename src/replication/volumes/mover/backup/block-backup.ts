@@ -122,15 +122,11 @@ export async function recordBlocks(
   if (omittedAt !== undefined) await updateHealth(mover, repository, withOmission, signal);
   const common = { fileSystem: fileSystemOf(volume), base, sectorBytes, isDense };
   if (!wasFullRead) {
-    if (wasNeverCompared(parent?.blocks))
-      return { ...common, trackedAt: startedAt, verifiedSince: startedAt };
     // A pass that has ended covers what changed before it began.
     const hasPassEnded = parent !== undefined && parent.fullReadAt !== pass.fullReadAt;
-    return {
-      ...common,
-      trackedAt: startedAt,
-      verifiedSince: hasPassEnded ? (fromRfc3339(parent.fullReadAt) ?? before) : before,
-    };
+    const bySweeps = hasPassEnded ? (fromRfc3339(parent.fullReadAt) ?? before) : before;
+    const verifiedSince = wasNeverCompared(parent?.blocks) ? startedAt : bySweeps;
+    return { ...common, trackedAt: startedAt, verifiedSince };
   }
   const causes = [
     service,
