@@ -33,10 +33,6 @@ const IDENTITY: readonly (readonly string[])[] = [
   ['volumeGroupSnapshotRef', 'name'],
 ];
 
-/** Whether two contents refer to the same storage snapshot and the same snapshot object. */
-const hasSameIdentity = (content: KubeObject, other: KubeObject): boolean =>
-  IDENTITY.every((path) => textAt(content, 'spec', ...path) === textAt(other, 'spec', ...path));
-
 /**
  * Creates a VolumeSnapshotContent or VolumeGroupSnapshotContent.
  * @returns undefined once it exists; otherwise the name conflict
@@ -48,7 +44,9 @@ export async function createContent(
   signal: AbortSignal,
 ): Promise<NameConflict | undefined> {
   const existing = await createOrFind(content, cluster, signal);
-  return hasSameIdentity(existing, content) ? undefined : nameConflictWith(existing, cluster);
+  const isSame = (path: readonly string[]): boolean =>
+    textAt(existing, 'spec', ...path) === textAt(content, 'spec', ...path);
+  return IDENTITY.every(isSame) ? undefined : nameConflictWith(existing, cluster);
 }
 
 export const nameConflictWith = (existing: KubeObject, { name }: Cluster): NameConflict => ({
