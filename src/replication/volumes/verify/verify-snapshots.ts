@@ -54,8 +54,7 @@ async function verifyIn(
   const keyOf = (volume: PointVolume): string => sampleKey(creator.owner, recovery.name, volume);
   const outcome: Record<keyof Confirmation, string[]> = { problems: [], warnings: [], restored: [] };
   // A successful restore with one driver proves nothing about another.
-  for (const key of new Set(copied.map(keyOf))) {
-    const volumes = copied.filter((one) => keyOf(one) === key);
+  for (const [key, volumes] of Map.groupBy(copied, keyOf)) {
     const round = samples.due(key);
     const volume = pickSampleVolume(volumes, round ?? 0);
     const pvc = volume && deps.claim(volume.claim);
