@@ -38,11 +38,8 @@ export async function pruneRepositories(
 ): Promise<readonly string[]> {
   const { mover } = access;
   const problems: string[] = [];
-  for (const repository of await repositoriesIn(
-    mover.store,
-    repositoryPrefix(context.creator.owner),
-    signal,
-  )) {
+  const prefix = repositoryPrefix(context.creator.owner);
+  for (const repository of await repositoriesIn(mover.store, prefix, signal)) {
     const problem = await admitted(access, { kind: 'Upkeep' }, signal, () =>
       exclusively(mover, repository, signal, () =>
         orRefusal(() => pruneOne(repository, access, context, signal)),
@@ -94,15 +91,11 @@ async function pruneOne(
   const selector = moverSelector(creator, 'prune', repository);
   const since = mover.clock.tick();
   const guard = async (guarding: AbortSignal): Promise<string | undefined> => {
-    if (
-      between(since, mover.clock.tick()) < START_GRACE ||
-      !mover.slots.isAwaited(lockKey(mover, repository))
-    )
-      return undefined;
+    if (between(since, mover.clock.tick()) < START_GRACE) return undefined;
+    if (!mover.slots.isAwaited(lockKey(mover, repository))) return undefined;
     const pod = await getOne(region, PODS, { namespace: MOVER_NAMESPACE, name: job.pod.name }, guarding);
-    return pod !== undefined && podState(pod).kind === 'starting'
-      ? 'it had not started, and a copy was waiting'
-      : undefined;
+    const isStarting = pod !== undefined && podState(pod).kind === 'starting';
+    return isStarting ? 'it had not started, and a copy was waiting' : undefined;
   };
   const result = await withCleanup(access, selector, signal, () => runPod(access, job, { guard }, signal));
   if (result.kind === 'Failed' && result.unused !== undefined && round < MAX_ROUNDS) {
