@@ -229,10 +229,8 @@ export async function comparePrefilled(
   const states = await inParallel(copies, MAX_PARALLEL_REQUESTS, async ({ claim: key, restic }) => {
     const claim = point.object(key);
     if (restic === undefined || claim === undefined) return [];
-    const [reread, lastGood] = [
-      since === undefined ? undefined : { since },
-      lastGoodPointIn(guard, restic.repository),
-    ];
+    const reread = since === undefined ? undefined : { since };
+    const lastGood = lastGoodPointIn(guard, restic.repository);
     const wanted = { ...request, mover, claim, restic, lastGood, reread, isPlannedMove: true };
     const state = await compareOne({ ...wanted, purpose: 'Compare' }, isDryRun, signal);
     return state?.kind !== 'waiting' && state?.kind !== 'failed'
