@@ -190,7 +190,6 @@ async function publish(
 }
 
 /**
- * Passes the decision about a scenario's next capture to the capture queue.
  * Requests or cancels the scenario's capture, and starts garbage collection after one has ended.
  * @returns the capture that has ended since the last reconcile
  */

@@ -233,10 +233,7 @@ function withFigures(status: DRScenarioStatus, { regions }: ScenarioInputs, now:
 const startTimeOf = ({ status: { startedAt, finishedAt } }: ExecutionView): string =>
   startedAt ?? finishedAt ?? '~';
 
-/**
- * Builds the status fields that summarise a scenario's executions.
- * The newest execution, and the RPO and RTO that the newest successful failover achieved.
- */
+/** The status fields for the newest execution, and for the RPO and RTO that the newest successful failover achieved. */
 function lastExecution(inputs: ScenarioInputs, before: DRScenarioStatus) {
   // A requested capture, or a scheduled test that has not started, must not hide a move that is running or has failed.
   const ordered = inputs.executions

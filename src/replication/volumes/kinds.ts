@@ -202,10 +202,7 @@ export const REPOSITORY_ANNOTATION = 'antipode.dev/repository';
 /** On a staging volume that was set aside. Only the scenario that its value identifies deletes it. */
 export const ASIDE_LABEL = 'antipode.dev/set-aside';
 
-/**
- * The mover's labels and annotations, which restores, replicators and cleanup also read.
- * The annotation is on the PersistentVolume because tenants can edit a PVC.
- */
+/** The annotation is on the PersistentVolume because tenants can edit a PVC. */
 export function recordedRepository(
   { owner }: Pick<PointOwner, 'owner'>,
   volume: KubeObject | undefined,

@@ -60,10 +60,7 @@ const unknownRegion = {
   message: 'no RegionHealth with this name exists',
 } as const;
 
-/**
- * Starts an automatic failover.
- * Creates the DRExecution. Its name is derived from the region failure, so repeating the call is safe.
- */
+/** Creates the DRExecution. Its name is derived from the region failure, so repeating the call is safe. */
 export async function startFailover(
   inputs: ScenarioInputs,
   start: Extract<FailoverDecision, { kind: 'start' }>,

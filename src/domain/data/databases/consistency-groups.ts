@@ -118,8 +118,7 @@ export function canCatchUp({ databases = [] }: PointVolume, companions: readonly
 }
 
 /**
- * Groups the PVCs of software that no profile recognises.
- * Without a profile, the PVCs of a Pod, and those of a StatefulSet's ready Pods, may be one database.
+ * Groups PVCs that no profile recognises. Those of a Pod, and those of a StatefulSet's ready Pods, may be one database.
  * @param users the Pods by key of the PVC
  */
 export function workloadGroups(

@@ -242,9 +242,7 @@ async function snapshotProblem(
   return `Antipode's user may not create VolumeSnapshots in ${source.name}: upgrade the chart there`;
 }
 
-// Checks whether the mover can copy a PVC.
-
-/** @returns why it cannot be used at all, with the fix. @throws KubeError, StoreError */
+/** @returns why the mover cannot be used at all, with the fix. @throws KubeError, StoreError */
 async function moverProblem(
   mover: MoverDeps,
   { replication }: DRScenarioSpec,
