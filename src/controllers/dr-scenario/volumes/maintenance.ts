@@ -163,18 +163,16 @@ function maintenanceRequestOf(
   inputs: ScenarioInputs,
   { effectiveSpec, capture }: Decision,
 ): Request | undefined {
-  const { recoveryPoint: point, vanished, setAside = [], placement, lastExecution } = inputs.parsed.status;
+  const { status } = inputs.parsed;
+  const { recoveryPoint: point, vanished, setAside = [], placement, lastExecution } = status;
   if (effectiveSpec === undefined || capture.kind === 'held' || point === undefined) return undefined;
   // Pre-filling starts from the region's old volumes, which are in use until it is fenced.
   const noStandby = lacksRecoveryCluster(inputs, effectiveSpec);
-  if (!noStandby && isAwaitingFence(inputs.parsed.status, effectiveSpec.recovery.region)) return undefined;
+  if (!noStandby && isAwaitingFence(status, effectiveSpec.recovery.region)) return undefined;
   // Without a bucket no method has work between captures, and a point in an earlier store is not in this one.
   if (!isBucket(effectiveSpec.replication.store) || point.store !== undefined) return undefined;
   const listed = new Set([...inputs.points.offered, ...inputs.points.missing].map(({ name }) => name));
-  const incomplete = [
-    ...damagedKeptPoints(inputs.parsed.status, inputs.points.offered),
-    ...withData(inputs.points.missing),
-  ];
+  const incomplete = [...damagedKeptPoints(status, inputs.points.offered), ...withData(inputs.points.missing)];
   return {
     scenario: identityOf(inputs),
     spec: effectiveSpec,
@@ -184,27 +182,24 @@ function maintenanceRequestOf(
     withData: withData(inputs.points.offered),
     noStandby,
     mayPrune: mayDelete(point, { kind: 'Unused', incomplete }).isGranted,
-    replication: inputs.parsed.status.replication,
-    isCaptureFailing:
-      findCondition(inputs.parsed.status.conditions, 'Replicated')?.reason === 'CaptureFailed',
-    awaitsRestore: (inputs.parsed.status.volumes ?? []).some(
+    replication: status.replication,
+    isCaptureFailing: findCondition(status.conditions, 'Replicated')?.reason === 'CaptureFailed',
+    awaitsRestore: (status.volumes ?? []).some(
       (volume) =>
         traitsOf(volume)?.isMaintained === true && volume.restored?.region !== effectiveSpec.recovery.region,
     ),
-    lastGood: setAsidePoints({ setAside }).toSorted()[0] ?? keptPoints(inputs.parsed.status)[0],
+    lastGood: setAsidePoints({ setAside }).toSorted()[0] ?? keptPoints(status)[0],
     guard: { vanished },
     judged: point.sequence ?? 0,
     setAside,
     hasMoved: placement !== undefined,
-    isStandbySuspect: placement?.departure !== undefined && !wasMovePlanned(inputs.parsed.status),
+    isStandbySuspect: placement?.departure !== undefined && !wasMovePlanned(status),
     movedAt: lastMoveAt(inputs),
-    rolledBackAt: latest(inputs, ({ status }) => (wasRolledBack(status) ? status.finishedAt : undefined)),
+    rolledBackAt: latest(inputs, (one) => (wasRolledBack(one.status) ? one.status.finishedAt : undefined)),
     lastExecution,
-    requestedAt: latest(inputs, ({ spec, status }) =>
-      spec.kind === 'Capture' ? status.startedAt : undefined,
-    ),
-    departurePoint: inputs.parsed.status.placement?.departure?.recoveryPoint,
-    departure: departureToRevert(inputs.parsed.status),
+    requestedAt: latest(inputs, (one) => (one.spec.kind === 'Capture' ? one.status.startedAt : undefined)),
+    departurePoint: placement?.departure?.recoveryPoint,
+    departure: departureToRevert(status),
   };
 }
 
