@@ -27,14 +27,12 @@ export function replicationStatus(
     case 'running':
       if (plannedAt !== undefined && elapsed(state.since, now) < REPORT_START_AFTER) return before;
       return { ...known, lastStartedAt: toRfc3339(state.since) };
-    case 'waiting':
+    case 'waiting': {
       // The longer the queue, the less often each position is written, or these writes would slow the queue down.
-      if (
-        plannedAt !== undefined &&
-        elapsed(plannedAt, now) < seconds(5 + state.ahead * Math.max(1, state.ahead / 20))
-      )
-        return before;
+      const writeInterval = seconds(5 + state.ahead * Math.max(1, state.ahead / 20));
+      if (plannedAt !== undefined && elapsed(plannedAt, now) < writeInterval) return before;
       return { ...known, nextAt: toRfc3339(now), nextReason: waitingReason(state.ahead) };
+    }
     case 'idle':
       break;
   }

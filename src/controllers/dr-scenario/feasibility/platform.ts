@@ -178,12 +178,8 @@ export async function missingControllers(
     const providers = providersOf(inSource, source);
     if (providers.some(({ key }) => isBrought(key))) continue;
     // A cloud's class may have no object. If one is required, the dry run reports it.
-    if (
-      need.kind === 'ingress' &&
-      providers.length === 0 &&
-      !restored.object(`${INGRESS_CLASS}/${need.className}`)
-    )
-      continue;
+    const mayBeOfCloud = need.kind === 'ingress' && providers.length === 0;
+    if (mayBeOfCloud && !restored.object(`${INGRESS_CLASS}/${need.className}`)) continue;
     const crd = await readCrd(need, recovery, signal);
     if (!isServed(need, providers, { platform, isRunning, crd }))
       missing.push({ ...controllerLink(inSource, providers), by: need.by, impact: need.impact });

@@ -49,11 +49,9 @@ export async function resumeInManagementClusters(
     fenced?.region,
     ...accesses.map(({ access }) => access.kind),
   ].join();
-  if (
-    last?.id === id &&
-    (last.failedAt === undefined || between(last.failedAt, clock.tick()) < RESUME_RETRY_DELAY)
-  )
-    return last;
+  const isRetryDue =
+    last?.failedAt !== undefined && between(last.failedAt, clock.tick()) >= RESUME_RETRY_DELAY;
+  if (last?.id === id && !isRetryDue) return last;
   const problems = await Promise.all(
     accesses.map(async ({ region, access }) => {
       if (access.kind === 'unavailable') return undefined;

@@ -102,10 +102,8 @@ function liveCopyProblem(
   { claim, consistency, database }: VolumeStatus,
   { replication }: Spec,
 ): Problem | undefined {
-  if (
-    consistency !== 'None' ||
-    isLiveCopyAllowed(pvcNameFromKey(claim), replication, database ? 'Database' : 'Files')
-  )
+  const content = database ? 'Database' : 'Files';
+  if (consistency !== 'None' || isLiveCopyAllowed(pvcNameFromKey(claim), replication, content))
     return undefined;
   const remedy = database?.unprepared === true ? 'Let its database profile run, use' : 'Use';
   return {
