@@ -57,8 +57,7 @@ export function createDatabasePoller(deps: JobQueues & Deps<'clusters' | 'clock'
     next: () => after(millis(POLL_INTERVAL / 2)),
   });
   return {
-    cancel: (key: Key) => jobs.cancel(key),
-    reconcile: jobs.reconcile,
+    ...jobs,
     /** Updates the polling request, and returns the capture history with any change that calls for a capture. */
     poll: (key: Key, inputs: ScenarioInputs, history: PastCaptures): PastCaptures => {
       const { acceptedSpec, acceptedGeneration } = inputs.parsed.status;

@@ -49,8 +49,7 @@ export function createNamespacePoller(deps: JobQueues & Deps<'clusters'>) {
     next: (present) => (present === undefined ? done : after(POLL_INTERVAL)),
   });
   return {
-    cancel: (key: Key) => jobs.cancel(key),
-    reconcile: jobs.reconcile,
+    ...jobs,
     /** Updates the polling request, and returns the capture history with the changes seen in the source. */
     poll: (key: Key, inputs: ScenarioInputs, history: PastCaptures = NO_PAST_CAPTURES): PastCaptures => {
       const region = sourceOf(inputs);

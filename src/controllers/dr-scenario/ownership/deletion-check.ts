@@ -78,8 +78,7 @@ export function createDeletionChecks(deps: JobQueues & Deps<'clusters' | 'clock'
     next: (_, scenarios) => after(routineInterval(scenarios, INTERVAL)),
   });
   return {
-    cancel: (key: Key) => jobs.cancel(key),
-    reconcile: jobs.reconcile,
+    ...jobs,
     /**
      * @param stored a deletion that only the store knows. It counts until the region answers.
      * @returns the deletion, as last observed
