@@ -88,14 +88,8 @@ export async function gatherPolicy(
   const hasLeft = period !== undefined && period.until === undefined;
   const moved = await findMoved(hasLeft ? undefined : source?.namespaces, policy, scenarios, deps, signal);
   const regenerated = new Set(moved.map(({ name }) => name));
-  const { used, ...followed } = await follow(
-    period,
-    source?.namespaces ?? [],
-    regenerated,
-    inputs,
-    deps,
-    signal,
-  );
+  const namespaces = source?.namespaces ?? [];
+  const { used, ...followed } = await follow(period, namespaces, regenerated, inputs, deps, signal);
   const naming = scenariosByNamespace(region, scenarios);
   // A namespace in both regions may be the outdated copy of an application that has moved and lost its scenario.
   const isDoubtful = (one: SourceNamespace): boolean =>
@@ -106,8 +100,7 @@ export async function gatherPolicy(
     !one.isEmpty &&
     tierIndexOf(one, policy.spec) >= 0 &&
     !hasScenario(naming(one.name));
-  const doubtful = source?.namespaces.filter(isDoubtful).map(({ name }) => name) ?? [];
-  const certain = source?.namespaces.filter((one) => !isDoubtful(one));
+  const doubtful = namespaces.filter(isDoubtful).map(({ name }) => name);
   const problems = [...followed.problems, ...('reason' in read ? [read] : [])];
   if (doubtful.length > 0)
     problems.push(
@@ -115,7 +108,7 @@ export async function gatherPolicy(
         `no scenario for ${firstFew(doubtful, 10)} in ${region}, which may run in both regions: write one or, if it has moved, get it from the store with kubectl dr export`,
       ),
     );
-  const inSource = [...(certain ?? []), ...moved];
+  const inSource = [...namespaces.filter((one) => !isDoubtful(one)), ...moved];
   return { ...followed, source, inSource, problems };
 }
 
