@@ -226,20 +226,15 @@ function rpoOf(target: string, report: Report): ReportObjective {
       result: 'Missed',
       why: `the data of ${counted(loss.count, 'volume')} was not restored`,
     };
-  if (achieved === undefined) return { ...known, result: 'Unknown', why: 'see the warnings' };
+  const unknown = (why: string): ReportObjective => ({ ...known, result: 'Unknown', why });
+  if (achieved === undefined) return unknown('see the warnings');
   if (achieved > limitOf(target)) return { ...known, result: 'Missed' };
-  const unverified = (report.claims ?? []).filter(
-    ({ state }) => state === 'Waiting' || state === 'Wrong',
-  ).length;
-  if (unverified > 0)
-    return {
-      ...known,
-      result: 'Unknown',
-      why: `the data of ${counted(unverified, 'PVC')} was not seen in the recovery region`,
-    };
+  const unverified = (report.claims ?? []).filter(({ state }) => state === 'Waiting' || state === 'Wrong');
+  if (unverified.length > 0)
+    return unknown(`the data of ${counted(unverified.length, 'PVC')} was not seen in the recovery region`);
   if (!isLossGrowing(report)) return { ...known, result: 'Met' };
   const why = 'the previous region was not confirmed to be down, and its later writes were not replicated';
-  return { ...known, result: 'Unknown', why };
+  return unknown(why);
 }
 
 function rtoOf(target: string, { took, achievedRtoMillis }: Report, isComplete: boolean): ReportObjective {
