@@ -4,11 +4,10 @@ import { API_VERSION } from '../../../api/v1alpha1/common.ts';
 import { drExecutionKind } from '../../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import { SCHEDULED_LABEL } from '../../../api/v1alpha1/stored.ts';
-import { type ConditionUpdate, findCondition } from '../../../domain/base/conditions.ts';
+import { findCondition } from '../../../domain/base/conditions.ts';
 import { fromRfc3339, type Instant } from '../../../domain/base/time.ts';
 import { isVerifiedFor } from '../../../domain/data/points/point-data.ts';
 import {
-  type DrTestResult,
   drTestCondition,
   newestDrTestResult,
   outdatedTests,
@@ -29,20 +28,12 @@ import { EXECUTIONS } from '../../../system/kube/resource-types.ts';
 import type { Decision } from '../decide.ts';
 import { lacksRecoveryCluster, outageOf, type ScenarioInputs } from '../inputs.ts';
 
-export interface DrTestView {
-  readonly proven: DrTestResult | undefined;
-  /** Undefined unless it ran in the current recovery region. */
-  readonly provenAt?: string | undefined;
-  /** Undefined if the schedule is off and no DR test has run. */
-  readonly condition: ConditionUpdate | undefined;
-}
-
 function scheduleOf(inputs: ScenarioInputs, spec: DRScenarioSpec | undefined): TestSchedule {
   const status = { ...inputs.parsed.status, noStandby: lacksRecoveryCluster(inputs, spec) || undefined };
   return spec === undefined ? { kind: 'none' } : testScheduleOf(spec, status, inputs.object.metadata.uid);
 }
 
-export function drTestView(inputs: ScenarioInputs, { effectiveSpec }: Decision, now: Instant): DrTestView {
+export function drTestView(inputs: ScenarioInputs, { effectiveSpec }: Decision, now: Instant) {
   const { uid } = inputs.object.metadata;
   const proven = newestDrTestResult(inputs.executions, uid, inputs.parsed.status.proven);
   const schedule = scheduleOf(inputs, effectiveSpec);
@@ -53,7 +44,9 @@ export function drTestView(inputs: ScenarioInputs, { effectiveSpec }: Decision, 
   const region = effectiveSpec?.recovery.region;
   return {
     proven,
+    /** Undefined unless it ran in the current recovery region. */
     provenAt: provenAtIn(region, proven),
+    /** Undefined if the schedule is off and no DR test has run. */
     condition: unlessSuperseded(condition, proven, before, region),
   };
 }
