@@ -45,11 +45,10 @@ export function storageClassFor(
       ? defaultStorageClass(classes)
       : classes.find(({ metadata }) => metadata.name === name);
   if (object !== undefined) return { kind: 'class', object };
-  return name === undefined
-    ? missing(`${region} has no default StorageClass, and the PVC does not name one`)
-    : missing(
-        `${region} has no StorageClass ${name} yet: a recovery will restore it, or you can create it there or map it in spec.replication.transforms`,
-      );
+  if (name === undefined) return missing(`${region} has no default StorageClass, and the PVC does not name one`);
+  return missing(
+    `${region} has no StorageClass ${name} yet: a recovery will restore it, or you can create it there or map it in spec.replication.transforms`,
+  );
 }
 
 export const waitsForConsumer = (storageClass: KubeObject | undefined): boolean =>
