@@ -82,19 +82,14 @@ function removalView(
 ): StandbyView {
   const { region } = before;
   const answer = cache?.request.region === region && cache.request.kind === 'end' ? cache.answer : undefined;
+  const removed = `the standby in ${region} was removed; its namespaces and CRDs remain`;
   if (answer?.kind === 'ended' && answer.removal.problems.length === 0)
-    return withoutStandby(
-      inputs,
-      'NoStandby',
-      `the standby in ${region} was removed; its namespaces and CRDs remain`,
-    );
+    return withoutStandby(inputs, 'NoStandby', removed);
   if (answer === undefined || answer.kind === 'kept')
     return { status: before, condition: notReady('NoStandby', `the standby in ${region} is being removed`) };
-  const message = answer.kind === 'unknown' ? answer.message : describeDifferences(answer.removal.problems);
-  return {
-    status: before,
-    condition: notReady('StandbyIncomplete', `the standby in ${region} cannot be removed: ${message}`),
-  };
+  const cause = answer.kind === 'unknown' ? answer.message : describeDifferences(answer.removal.problems);
+  const message = `the standby in ${region} cannot be removed: ${cause}`;
+  return { status: before, condition: notReady('StandbyIncomplete', message) };
 }
 
 function pendingCondition(inputs: ScenarioInputs): ConditionUpdate | undefined {
