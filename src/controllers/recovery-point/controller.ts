@@ -49,12 +49,8 @@ async function hold(
 ): Promise<Next> {
   const spec = scenario?.status.acceptedSpec;
   if (reason === status.kept || spec === undefined || status.store === undefined) return done;
-  const holding = points(inStoreOf(spec, status.store), scenarioKey).hold(
-    object.metadata.name,
-    reason,
-    signal,
-  );
-  const held = await orError(holding, StoreError, signal);
+  const stored = points(inStoreOf(spec, status.store), scenarioKey);
+  const held = await orError(stored.hold(object.metadata.name, reason, signal), StoreError, signal);
   if (held instanceof StoreError) {
     const fields = { point: keyText(object.metadata), error: held.message };
     log.warn(fields, 'cannot apply spec.keep in the store, will retry');
