@@ -61,7 +61,7 @@ export type Subject = Pick<ValidSubject, 'object' | 'spec' | 'status' | 'generat
 export function cacheFromStatus(subject: Subject, observer: string): RegionCache {
   const { status, object, spec } = subject;
   const own = status.observations?.find((observation) => observation.observer === observer);
-  const discovered = findCondition(status.conditions ?? [], 'Discovered')?.status === 'True';
+  const discovered = findCondition(status.conditions, 'Discovered');
   // `status` is empty if any of its fields is invalid.
   const uid = status.clusterUid ?? textAt(object, 'status', 'clusterUid');
   return {
@@ -70,10 +70,10 @@ export function cacheFromStatus(subject: Subject, observer: string): RegionCache
     health: resume(own?.verdict),
     probes: new Map(),
     proofs: status.provenProbes ?? [],
-    lastServed: status.lastServedAt === undefined ? undefined : fromRfc3339(status.lastServedAt),
+    lastServed: fromRfc3339(status.lastServedAt),
     outage: outageIn(status),
-    zones: discovered ? (status.zones ?? []).map((zone) => zone.name) : [],
-    isIdle: findCondition(status.conditions ?? [], 'Discovered')?.reason === 'ScaledToZero',
+    zones: discovered?.status === 'True' ? (status.zones ?? []).map((zone) => zone.name) : [],
+    isIdle: discovered?.reason === 'ScaledToZero',
     cluster: uid === undefined ? undefined : { client: undefined, uid },
     otherCluster: status.otherClusterUid,
     sequence: own?.sequence ?? 0,
