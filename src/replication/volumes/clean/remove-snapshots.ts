@@ -177,6 +177,5 @@ export async function tryEach(
   return failed;
 }
 
-/** Joins the distinct error messages. */
 export const describeFailed = (failed: readonly KubeError[]): string =>
   [...new Set(failed.map(({ message }) => message))].join('; ');

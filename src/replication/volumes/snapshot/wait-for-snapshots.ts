@@ -97,7 +97,6 @@ function timeoutFor(
   return isInProgress ? millis(Math.max(timeout, readyTimeout)) : timeout;
 }
 
-/** Whether a snapshot object has reached the milestone. */
 export function hasReached(object: KubeObject, milestone: Milestone): boolean {
   if (at(object, 'status', 'readyToUse') === true) return true;
   if (milestone === 'ready') return false;

@@ -65,7 +65,6 @@ export interface Sample extends SnapshotCheck {
   readonly refusalAfter?: Millis;
 }
 
-/** Runs a sample restore and logs the result. */
 export async function runLoggedSampleRestore(
   sample: Sample,
   log: Log,
