@@ -31,7 +31,7 @@ import { withUnlock } from './locks.ts';
 import { unlessStaleIndex } from './prune.ts';
 import { intactReplacement } from './replacement.ts';
 import { EXIT, failureOf, query, type Restic, type ResticRun } from './restic.ts';
-import { boundariesOf, isDiskFull, isAcceptable, RESTORE_FLAGS } from './restore.ts';
+import { boundariesOf, isAcceptable, isDiskFull, RESTORE_FLAGS } from './restore.ts';
 
 interface Place {
   readonly volume: string;

@@ -172,7 +172,10 @@ function maintenanceRequestOf(
   // Without a bucket no method has work between captures, and a point in an earlier store is not in this one.
   if (!isBucket(effectiveSpec.replication.store) || point.store !== undefined) return undefined;
   const listed = new Set([...inputs.points.offered, ...inputs.points.missing].map(({ name }) => name));
-  const incomplete = [...damagedKeptPoints(status, inputs.points.offered), ...withData(inputs.points.missing)];
+  const incomplete = [
+    ...damagedKeptPoints(status, inputs.points.offered),
+    ...withData(inputs.points.missing),
+  ];
   return {
     scenario: identityOf(inputs),
     spec: effectiveSpec,

@@ -45,7 +45,8 @@ export function storageClassFor(
       ? defaultStorageClass(classes)
       : classes.find(({ metadata }) => metadata.name === name);
   if (object !== undefined) return { kind: 'class', object };
-  if (name === undefined) return missing(`${region} has no default StorageClass, and the PVC does not name one`);
+  if (name === undefined)
+    return missing(`${region} has no default StorageClass, and the PVC does not name one`);
   return missing(
     `${region} has no StorageClass ${name} yet: a recovery will restore it, or you can create it there or map it in spec.replication.transforms`,
   );
