@@ -57,7 +57,8 @@ export function createDatabasePoller(deps: JobQueues & Deps<'clusters' | 'clock'
     next: () => after(millis(POLL_INTERVAL / 2)),
   });
   return {
-    ...jobs,
+    cancel: (key: Key) => jobs.cancel(key),
+    reconcile: jobs.reconcile,
     /** Updates the polling request, and returns the capture history with any change that calls for a capture. */
     poll: (key: Key, inputs: ScenarioInputs, history: PastCaptures): PastCaptures => {
       const { acceptedSpec, acceptedGeneration } = inputs.parsed.status;

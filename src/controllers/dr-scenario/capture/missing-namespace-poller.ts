@@ -49,7 +49,8 @@ export function createNamespacePoller(deps: JobQueues & Deps<'clusters'>) {
     next: (present) => (present === undefined ? done : after(POLL_INTERVAL)),
   });
   return {
-    ...jobs,
+    cancel: (key: Key) => jobs.cancel(key),
+    reconcile: jobs.reconcile,
     /** Updates the polling request, and returns the capture history with the changes seen in the source. */
     poll: (key: Key, inputs: ScenarioInputs, history: PastCaptures = NO_PAST_CAPTURES): PastCaptures => {
       const region = sourceOf(inputs);

@@ -78,7 +78,8 @@ export function createDeletionChecks(deps: JobQueues & Deps<'clusters' | 'clock'
     next: (_, scenarios) => after(routineInterval(scenarios, INTERVAL)),
   });
   return {
-    ...jobs,
+    cancel: (key: Key) => jobs.cancel(key),
+    reconcile: jobs.reconcile,
     /**
      * @param stored a deletion that only the store knows. It counts until the region answers.
      * @returns the deletion, as last observed
