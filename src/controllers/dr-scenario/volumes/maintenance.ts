@@ -171,18 +171,16 @@ function maintenanceRequestOf(
   if (!noStandby && isAwaitingFence(status, effectiveSpec.recovery.region)) return undefined;
   // Without a bucket no method has work between captures, and a point in an earlier store is not in this one.
   if (!isBucket(effectiveSpec.replication.store) || point.store !== undefined) return undefined;
-  const listed = new Set([...inputs.points.offered, ...inputs.points.missing].map(({ name }) => name));
-  const incomplete = [
-    ...damagedKeptPoints(status, inputs.points.offered),
-    ...withData(inputs.points.missing),
-  ];
+  const { offered, missing } = inputs.points;
+  const listed = new Set([...offered, ...missing].map(({ name }) => name));
+  const incomplete = [...damagedKeptPoints(status, offered), ...withData(missing)];
   return {
     scenario: identityOf(inputs),
     spec: effectiveSpec,
     point: point.name,
     asOf: (point.claimsWithData && confirmedSinceCapture(point)) || point.capturedAt,
     listed,
-    withData: withData(inputs.points.offered),
+    withData: withData(offered),
     noStandby,
     mayPrune: mayDelete(point, { kind: 'Unused', incomplete }).isGranted,
     replication: status.replication,
