@@ -79,12 +79,8 @@ export async function gatherPolicy(
   const read = await trustedSource(inputs, deps, signal);
   const source = 'reason' in read ? undefined : read;
   const isSourceDown = (await downVerdict(region, deps, signal)) !== undefined;
-  const period = followingOf(
-    policy.status.following,
-    scenariosOfPolicy(policy, scenarios),
-    isSourceDown,
-    deps.clock.now(),
-  );
+  const own = scenariosOfPolicy(policy, scenarios);
+  const period = followingOf(policy.status.following, own, isSourceDown, deps.clock.now());
   const hasLeft = period !== undefined && period.until === undefined;
   const moved = await findMoved(hasLeft ? undefined : source?.namespaces, policy, scenarios, deps, signal);
   const regenerated = new Set(moved.map(({ name }) => name));

@@ -132,16 +132,14 @@ async function takeInventory(
     keys.size === 0
       ? new Map<string, KubeObject>()
       : await presentIn(clusterOf(spec.recovery.region), keys, system, signal);
-  const different = objects.flatMap((object) => {
+  const different = objects.filter((object) => {
     const other = there.get(objectKey(object));
-    return other !== undefined && isInstalled(other) && hasOtherContent(object, other)
-      ? objectKey(object)
-      : [];
+    return other !== undefined && isInstalled(other) && hasOtherContent(object, other);
   });
   return {
     added,
     present: new Set(there.keys()),
-    different: new Set(different),
+    different: new Set(different.map(objectKey)),
     unread,
     lookup,
     inUse: namespacesWithContent(objects),
