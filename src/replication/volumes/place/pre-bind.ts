@@ -163,10 +163,8 @@ export function asEmptyPvc(
   const { claim, removed } = withoutInitAnnotations(result.object, existing);
   if (removed.length === 0) return { ...result, object: claim };
   const annotationNote = `${object.kind} ${object.metadata.name} is empty, so it was created without the annotation ${removed.join(', ')}, which would tell its operator that it is initialised`;
-  return {
-    object: claim,
-    note: result.note === undefined ? annotationNote : `${result.note}; ${annotationNote}`,
-  };
+  const notes = [result.note, annotationNote].filter((note) => note !== undefined);
+  return { object: claim, note: notes.join('; ') };
 }
 
 function withoutMissingSource(
