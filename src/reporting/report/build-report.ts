@@ -193,10 +193,7 @@ function planOf(plan: Fields): Fields {
 
 type Report = NonNullable<DRExecutionStatus['report']>;
 
-/**
- * Compares an execution's results with the scenario's RPO and RTO.
- * Empty for a Restore, an opened database or a rollback, to which the objectives do not apply.
- */
+/** Empty for a Restore, an opened database or a rollback, to which the objectives do not apply. */
 function objectivesOf(status: DRExecutionStatus): ExecutionRecord['objectives'] {
   const { phase, plan, report, steps = [] } = status;
   const objectives = wasAborted(status) ? undefined : plan?.objectives;
