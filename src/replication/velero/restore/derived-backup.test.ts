@@ -7,7 +7,8 @@ import { archiveKey } from '../../points/layout.ts';
 import { archivedNamespace, movedDataOf, pvcsWithoutDataMover, withUpload } from './derived-backup.ts';
 
 const { signal } = new AbortController();
-const annotations = { 'velero.io/data-upload-name': 'velero/upload-1', other: 'x' };
+const ofVelero = { 'velero.io/data-upload-name': 'velero/upload-1', 'velero.io/volume-snapshot-name': 'snap-1' };
+const annotations = { ...ofVelero, other: 'x' };
 const claim = anObject('PersistentVolumeClaim', 'shop/data', { metadata: { uid: 'uid-1', annotations } });
 const upload: KubeObject = {
   apiVersion: 'velero.io/v2alpha1',
@@ -51,14 +52,14 @@ test('Velero creates only the PVCs that its data mover populates', () => {
   expect(pvcsWithoutDataMover({}).size).toBe(0);
 });
 
-test('a PVC regains only the UID and annotation that identify its upload', () => {
+test('a PVC regains only the UID and annotations that identify its upload', () => {
   const prepared = anObject('PersistentVolumeClaim', 'shop/data');
 
   expect(withUpload(claim, prepared).metadata).toEqual({
     namespace: 'shop',
     name: 'data',
     uid: 'uid-1',
-    annotations: { 'velero.io/data-upload-name': 'velero/upload-1' },
+    annotations: ofVelero,
   });
   const plain = anObject('PersistentVolumeClaim', 'shop/other', { metadata: { uid: 'uid-2' } });
   expect(withUpload(plain, prepared)).toBe(prepared);

@@ -139,6 +139,8 @@ function derivedRecord({ name, scenario, settings, keys }: Derivation, original:
 // The native engine creates all other PVCs and then checks which volume they are bound to.
 
 const UPLOAD_NAME = 'velero.io/data-upload-name';
+/** Without it, Velero 1.19 creates the PVC empty. */
+const SNAPSHOT_NAME = 'velero.io/volume-snapshot-name';
 
 /**
  * Returns the keys of the PVCs that Velero must not create, because they would bind to any available volume.
@@ -148,12 +150,12 @@ export function pvcsWithoutDataMover({ volumes = [] }: Pick<PointManifest, 'volu
   return new Set(volumes.flatMap((volume) => (isRestoredByVelero(volume) ? [] : [volume.claim])));
 }
 
-/** Keeps the PVC's UID and upload annotation, which Velero uses to find the upload and to name its operation. */
+/** Keeps the PVC's UID and annotations, which Velero uses to find the upload and to name its operation. */
 export function withUpload(captured: KubeObject, prepared: KubeObject): KubeObject {
   const upload = uploadName(captured);
-  const { uid } = captured.metadata;
+  const { uid, annotations: { [SNAPSHOT_NAME]: snapshot = '' } = {} } = captured.metadata;
   if (upload === undefined || uid === undefined) return prepared;
-  return annotated(withMetadata(prepared, { uid }), { [UPLOAD_NAME]: upload });
+  return annotated(withMetadata(prepared, { uid }), { [UPLOAD_NAME]: upload, [SNAPSHOT_NAME]: snapshot });
 }
 
 function uploadName(object: KubeObject): string | undefined {
