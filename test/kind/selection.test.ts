@@ -101,6 +101,7 @@ function testFailover(applications: readonly Application[]) {
 function testFailback(applications: readonly Application[]) {
   test('one command fails the applications back', async () => {
     const since = new Date().toISOString();
+    for (const application of applications) await application.protectAgain?.(site);
     await expectAllToReach(applications, 'condition=Protected', 'condition=Feasible');
     for (const application of applications) await untilReplicasHave(application, since);
 

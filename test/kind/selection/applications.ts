@@ -24,6 +24,8 @@ export interface Application {
   read(site: Site, region: Cluster): Promise<readonly string[]>;
   /** Asserts what else must hold after a move to this region. */
   afterMove?(site: Site, region: Cluster): Promise<void>;
+  /** Does what the manual asks for once the old region is fenced. */
+  protectAgain?(site: Site): Promise<unknown>;
 }
 
 const REGIONS = { source: { region: 'eu-west' }, recovery: { region: 'eu-north' } };
@@ -119,6 +121,9 @@ const archive: Application = {
         .replace('rpo: 10m', `rpo: ${RARELY.rpo}`),
     );
   },
+  protectAgain: (site) =>
+    site.run(`kubectl -n dr wait --for=condition=Replicated --timeout=10m drs/archive
+      kubectl dr test archive -n dr`),
 };
 
 const uploads: Application = {
