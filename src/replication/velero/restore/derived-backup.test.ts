@@ -7,7 +7,10 @@ import { archiveKey } from '../../points/layout.ts';
 import { archivedNamespace, movedDataOf, pvcsWithoutDataMover, withUpload } from './derived-backup.ts';
 
 const { signal } = new AbortController();
-const ofVelero = { 'velero.io/data-upload-name': 'velero/upload-1', 'velero.io/volume-snapshot-name': 'snap-1' };
+const ofVelero = {
+  'velero.io/data-upload-name': 'velero/upload-1',
+  'velero.io/volume-snapshot-name': 'snap-1',
+};
 const annotations = { ...ofVelero, other: 'x' };
 const claim = anObject('PersistentVolumeClaim', 'shop/data', { metadata: { uid: 'uid-1', annotations } });
 const upload: KubeObject = {
