@@ -88,6 +88,6 @@ test.for([
 
     expect(findDestruction([during, before], after)).toMatchObject({ point: 'before' });
     // The source may be lost before another copy.
-    if (count === paths.length) expect(findDestruction([before], during)).toMatchObject({ point: 'before' });
+    expect(findDestruction([before], during)?.point).toBe(count === paths.length ? 'before' : undefined);
   },
 );

@@ -96,7 +96,7 @@ export function createRestic(task: MoverTask, scratch: string, context: MoverCon
     let stopped: MoverFailure | undefined;
     let stoppedAt = clock.tick();
     const isReading = readMonitor(child.pid);
-    using _watchdog = setInterval(() => {
+    using _ = setInterval(() => {
       if (isReading()) output.moved();
       if (stopped !== undefined) {
         if (between(stoppedAt, clock.tick()) > KILL_AFTER) child.kill('SIGKILL');

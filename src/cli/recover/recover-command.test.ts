@@ -287,7 +287,7 @@ test('the prompt says why the source cannot be ordered to fence itself', async (
 test.each([
   ['restores', []],
   ['has excluded since', [HIDDEN_DATABASE.data.workload]],
-])('recover isolates a Pod of the source with a hidden database that the scenario %s', async (_, exclude) => {
+])('recover isolates a Pod of the source with a hidden database that the scenario %s', async (_name, exclude) => {
   const home = await mkdtemp(join(tmpdir(), 'antipode-only-copy-'));
   onTestFinished(() => rm(home, { recursive: true }));
   const stop = new AbortController();
