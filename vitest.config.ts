@@ -44,6 +44,8 @@ export default defineConfig({
           // Longer than the timeouts inside the tests, whose errors name the condition that was not met.
           testTimeout: 480_000,
           hookTimeout: 480_000,
+          // On a busy machine, one run of kubectl takes longer than the default of a second.
+          expect: { poll: { timeout: 30_000 } },
           name: 'e2e',
           include: ['test/e2e/**/*.test.ts'],
           maxWorkers: LABS,
