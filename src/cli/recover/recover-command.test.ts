@@ -287,34 +287,37 @@ test('the prompt says why the source cannot be ordered to fence itself', async (
 test.each([
   ['restores', []],
   ['has excluded since', [HIDDEN_DATABASE.data.workload]],
-])('recover isolates a Pod of the source with a hidden database that the scenario %s', async (_name, exclude) => {
-  const home = await mkdtemp(join(tmpdir(), 'antipode-only-copy-'));
-  onTestFinished(() => rm(home, { recursive: true }));
-  const stop = new AbortController();
-  const namespace = anObject('Namespace', 'shop', { metadata: { uid: 'captured' } });
-  const manifest = { uncopiedData: [HIDDEN_DATABASE.data] };
-  const captured = { object: namespace, more: [HIDDEN_DATABASE.pod], manifest };
-  await makePoint(withoutKey(directoryStore(home)), 0, '', stop.signal, captured);
-  const [source, target] = [enforcingRegion('eu-west'), enforcingRegion('eu-north')];
-  source.put(namespace, HIDDEN_DATABASE.pod);
-  const isolated = () => source.all({ group: '', kind: 'Pod' }).map(isIsolated);
-  const sleep: typeof systemClock.sleep = (...args) => {
-    if (!isolated().includes(false)) stop.abort();
-    return systemClock.sleep(...args);
-  };
-  const flags = ['--source-context', 'elsewhere', '--accept-empty', 'shop/db/main', '--yes'];
+])(
+  'recover isolates a Pod of the source with a hidden database that the scenario %s',
+  async (_name, exclude) => {
+    const home = await mkdtemp(join(tmpdir(), 'antipode-only-copy-'));
+    onTestFinished(() => rm(home, { recursive: true }));
+    const stop = new AbortController();
+    const namespace = anObject('Namespace', 'shop', { metadata: { uid: 'captured' } });
+    const manifest = { uncopiedData: [HIDDEN_DATABASE.data] };
+    const captured = { object: namespace, more: [HIDDEN_DATABASE.pod], manifest };
+    await makePoint(withoutKey(directoryStore(home)), 0, '', stop.signal, captured);
+    const [source, target] = [enforcingRegion('eu-west'), enforcingRegion('eu-north')];
+    source.put(namespace, HIDDEN_DATABASE.pod);
+    const isolated = () => source.all({ group: '', kind: 'Pod' }).map(isIsolated);
+    const sleep: typeof systemClock.sleep = (...args) => {
+      if (!isolated().includes(false)) stop.abort();
+      return systemClock.sleep(...args);
+    };
+    const flags = ['--source-context', 'elsewhere', '--accept-empty', 'shop/db/main', '--yes'];
 
-  const { stdout, stderr } = await run(
-    ['recover', `${shop.namespace}/${shop.name}`, '--store', home, '--filename', 'new.yaml', ...flags],
-    {
-      files: fileOf({ resources: { namespaces: ['shop'], exclude } }),
-      cli: {
-        clock: { ...systemClock, sleep },
-        signal: stop.signal,
-        connect: (_, context) => (context === 'elsewhere' ? source : target).cluster,
+    const { stdout, stderr } = await run(
+      ['recover', `${shop.namespace}/${shop.name}`, '--store', home, '--filename', 'new.yaml', ...flags],
+      {
+        files: fileOf({ resources: { namespaces: ['shop'], exclude } }),
+        cli: {
+          clock: { ...systemClock, sleep },
+          signal: stop.signal,
+          connect: (_, context) => (context === 'elsewhere' ? source : target).cluster,
+        },
       },
-    },
-  );
+    );
 
-  expect(isolated(), stdout + stderr).toEqual([true]);
-});
+    expect(isolated(), stdout + stderr).toEqual([true]);
+  },
+);
