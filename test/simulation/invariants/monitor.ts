@@ -1,10 +1,8 @@
 /** Runs the checks that must hold at every moment of a run. */
 
 import { textAt } from '../../../src/api/fields.ts';
-import { PURPOSE_LABEL } from '../../../src/api/ownership.ts';
-import { MOVER_LABEL } from '../../../src/replication/volumes/kinds.ts';
 import { storedCopies } from '../data/repository.ts';
-import { CHECK_PERIOD_SECONDS, MOVER_NAMESPACE } from '../world/installation.ts';
+import { MOVER_NAMESPACE } from '../world/installation.ts';
 import { layoutVolumes } from '../world/layouts.ts';
 import {
   type Execution,
@@ -59,8 +57,6 @@ const IDLE_REQUESTS = { perOperator: 300, perScenario: 600, perPolicy: 100, perE
 /** `perScenario` covers two volumes, and an RPO of at least this. */
 const USUAL_RPO_SECONDS = 120;
 const PER_FURTHER_VOLUME = 50;
-/** While no pre-filled volume reads a repository, a Pod does, once in each check period. */
-const PER_PERIODIC_CHECK = 70;
 /** After a capture this slow at the usual RPO, the next ones start early, so that another like it would still end within the RPO. */
 const SLOW_CAPTURE_MILLIS = 20_000;
 const EARLY_CAPTURES = 20;
@@ -113,20 +109,12 @@ export function monitor(world: World): Stopwatch {
     capturesSinceSlow.set(scenario, since);
     if (since <= EARLY_CAPTURES) earlyCaptures += 1;
   };
-  let periodicChecks = 0;
-  const checkedAt = new Map<string, number>();
-  const noteCheck = (repository: string): void => {
-    if (world.now - (checkedAt.get(repository) ?? 0) < CHECK_PERIOD_SECONDS * 1000) return;
-    checkedAt.set(repository, world.now);
-    periodicChecks += 1;
-  };
   const checkAgentRequests = agentRequestCheck(world);
   every(60, () => {
     const total = world.operators.reduce((sum, { requests }) => sum + requests, 0);
     const [count, { perOperator, perScenario, perPolicy }] = [total - requestsBefore, IDLE_REQUESTS];
     const limit =
       Math.max(0, layoutVolumes(world.setup).length - 2) * PER_FURTHER_VOLUME +
-      periodicChecks * PER_PERIODIC_CHECK +
       earlyCaptures * IDLE_REQUESTS.perEarlyCapture +
       world.operators.length * perOperator +
       scenarios(world).length * perScenario * pace() +
@@ -135,7 +123,7 @@ export function monitor(world: World): Stopwatch {
       world.faults.quietSeconds(),
       (world.now - Math.max(world.lastActionAt, lastExecutionAt)) / 1000,
     );
-    [requestsBefore, earlyCaptures, periodicChecks] = [total, 0, 0];
+    [requestsBefore, earlyCaptures] = [total, 0];
     world.timeline.note('status', `${count} requests in the last minute; ${moverPods} mover Pods so far`);
     const isIdle = idleSeconds > 90 && unfinished(world).length === 0;
     checkAgentRequests(isIdle);
@@ -180,11 +168,8 @@ export function monitor(world: World): Stopwatch {
   });
   for (const region of regions)
     region.api.onChange(({ old, object }) => {
-      if (old === undefined && object.kind === 'Pod' && object.metadata.namespace === MOVER_NAMESPACE) {
+      if (old === undefined && object.kind === 'Pod' && object.metadata.namespace === MOVER_NAMESPACE)
         moverPods += 1;
-        const { labels = {} } = object.metadata;
-        if (labels[PURPOSE_LABEL] === 'read-back') noteCheck(`${region.name}/${labels[MOVER_LABEL]}`);
-      }
       if (object.kind === 'Pod') checkHandOver(world, region);
       // By the next round, the failover and the outage that explain a start may have ended.
       if (object.kind === 'Pod') checkRetired(world);
