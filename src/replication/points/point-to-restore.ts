@@ -48,14 +48,15 @@ export function dataLostWith(
 ): LostData {
   const { manifest } = chosenPoint(stored, leavingOut, transforms);
   const discards = (object: KubeObject | undefined) => object && whyDiscardsData(object);
-  const overwritten = manifest.objects
-    .filter(({ key }) => discards(stored.object(key)))
-    // A transform may turn the setting off.
-    .filter(({ key }) =>
-      discards(pointToRestore(stored, leavingOut, transforms).object(renamedBy(transforms)(key))),
-    )
+  const lacking = volumesLackingData(manifest, volumes);
+  const suspects = manifest.objects.filter(({ key }) => discards(stored.object(key)));
+  if (suspects.length === 0) return { lacking, overwritten: [] };
+  // A transform may turn the setting off.
+  const [restored, renamed] = [pointToRestore(stored, leavingOut, transforms), renamedBy(transforms)];
+  const overwritten = suspects
+    .filter(({ key }) => discards(restored.object(renamed(key))))
     .map(({ key }) => key.slice(key.indexOf('/') + 1));
-  return { lacking: volumesLackingData(manifest, volumes), overwritten };
+  return { lacking, overwritten };
 }
 
 /** In the points of earlier releases, operators do not wait for their CRDs. An edge that closes a cycle is not added. */
