@@ -1,5 +1,5 @@
 /** Samples the files of a volume while it is walked. domain/data/points/volume-destruction.ts compares the samples. */
-import { readSync, type Stats } from 'node:fs';
+import { existsSync, readSync, type Stats } from 'node:fs';
 import { crc32 } from 'node:zlib';
 import { type ContentSample, SAMPLE_SIZE } from '../domain/objects/point-format/copy-records.ts';
 import { joined, type Volume, walk, withFile } from './files.ts';
@@ -49,10 +49,9 @@ export class FileSampler {
 
   /** @returns a new sample if more files look encrypted than in `first`. Only a change in those costs a walk. */
   afterCopy(first: ContentSample, volume: Volume, onWarning: (message: string) => void): ContentSample {
-    // Ransomware often renames a file, which then cannot be read.
-    let unread = 0;
-    const { encrypted } = this.sample(volume.root, () => (unread += 1));
-    if (encrypted + unread <= first.encrypted) return first;
+    // Ransomware often renames a file.
+    const gone = this.#lowest.filter(({ path }) => !existsSync(joined(volume.root, path))).length;
+    if (this.sample(volume.root, () => undefined).encrypted + gone <= first.encrypted) return first;
     const sampler = new FileSampler();
     for (const { path, stats } of walk(volume)) if (stats.isFile()) sampler.add(path, stats);
     const later = sampler.sample(volume.root, onWarning);
