@@ -34,6 +34,6 @@ export interface Inputs {
     readonly context: RestoreContext;
     readonly reverted: readonly { readonly key: string; readonly object: KubeObject }[];
   };
-  /** A Restore of PVC data, with the PVCs that it replaces. It has no dry run. */
-  readonly swap: { readonly region: Target['region']; readonly pvcs: readonly KubeObject[] };
+  /** A Restore of PVC data, with the PVCs that it replaces and their Pods. It has no dry run. */
+  readonly swap: Pick<Target, 'region'> & Readonly<Record<'pvcs' | 'pods', readonly KubeObject[]>>;
 }

@@ -11,6 +11,7 @@ import { finalizerFindings, swapFindings } from '../../recovery/pvc-restore/pref
 import { checkNoSplit } from '../dr-execution/steps/replica-sets.ts';
 import {
   discardedData,
+  discardedInSwap,
   refusedInMove,
   refusedInRecovery,
   refusedInRestore,
@@ -90,7 +91,12 @@ const TABLE: Record<string, Row> & Record<CheckedReason, Row> = {
     restore: refusedInRestore,
     swap: blocks(({ region, pvcs }, signal) => swapFindings(region.cluster, pvcs, signal)),
   },
-  DiscardsRestoredData: { ...SKIP, periodic: blocks(discardedData), move: blocks(discardedData) },
+  DiscardsRestoredData: {
+    ...SKIP,
+    periodic: blocks(discardedData),
+    move: blocks(discardedData),
+    swap: blocks(discardedInSwap),
+  },
   SeparatesSharedFiles: { ...SKIP, periodic: blocks(separations), move: blocks(separations) },
   PodsRefused: { ...SKIP, restore: blocks(refusedPods) },
   DeployerInterferes: {

@@ -47,16 +47,13 @@ export function dataLostWith(
   { transforms, volumes }: { readonly transforms: readonly TransformSpec[]; readonly volumes: VolumesSpec },
 ): LostData {
   const { manifest } = chosenPoint(stored, leavingOut, transforms);
-  const discards = (object: KubeObject | undefined) => object && whyDiscardsData(object);
-  const lacking = volumesLackingData(manifest, volumes);
-  const suspects = manifest.objects.filter(({ key }) => discards(stored.object(key)));
-  if (suspects.length === 0) return { lacking, overwritten: [] };
-  // A transform may turn the setting off.
+  // A transform may turn the setting on or off.
   const [restored, renamed] = [pointToRestore(stored, leavingOut, transforms), renamedBy(transforms)];
-  const overwritten = suspects
-    .filter(({ key }) => discards(restored.object(renamed(key))))
-    .map(({ key }) => key.slice(key.indexOf('/') + 1));
-  return { lacking, overwritten };
+  const overwritten = manifest.objects.flatMap(({ key }) => {
+    const object = restored.object(renamed(key));
+    return object && whyDiscardsData(object) ? key.slice(key.indexOf('/') + 1) : [];
+  });
+  return { lacking: volumesLackingData(manifest, volumes), overwritten };
 }
 
 /** In the points of earlier releases, operators do not wait for their CRDs. An edge that closes a cycle is not added. */

@@ -6,14 +6,14 @@ import { servicesOf } from '../../../../test/support/services.ts';
 import { drScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { seconds } from '../../../domain/base/time.ts';
 
-async function failover(more: object, transforms: readonly object[] = []) {
+async function failover(more: object, transforms: readonly object[] = [], etcd = aReloadingEtcd) {
   const operator = driven({
     more,
     acceptedSpec: drScenarioSpec.parse({
       ...scenarioSpec,
       replication: { ...scenarioSpec.replication, transforms },
     }),
-    deps: () => servicesOf(() => engineOf({ point: pointWith(aReloadingEtcd) })),
+    deps: () => servicesOf(() => engineOf({ point: pointWith(etcd) })),
   });
   const status = await operator.during(seconds(1));
   await operator.stop();
@@ -36,6 +36,13 @@ test.for([
     phase: 'Refused',
     message: expect.stringMatching(/older backup.* --accept-empty shop\/etcd$/),
   });
+});
+
+test('it is refused if a transform turns the setting on', async () => {
+  const off = JSON.parse(JSON.stringify(aReloadingEtcd).replace('"yes"', '"no"'));
+  const turnedOn = { ...turnedOff, patch: [{ ...turnedOff.patch[0], value: '"yes"' }] };
+
+  expect(await failover({}, [turnedOn], off)).toMatchObject({ phase: 'Refused' });
 });
 
 test.for([

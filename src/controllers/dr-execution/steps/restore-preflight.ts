@@ -49,8 +49,8 @@ export async function checkSwap(
   context: StepContext,
   signal: AbortSignal,
 ): Promise<Observation> {
-  const check = async () => conclude(await runChecks('swap', { region: { cluster }, pvcs }, signal));
   const pods = await podsOf(cluster, { pvcs, members: [] }, signal);
+  const check = async () => conclude(await runChecks('swap', { region: { cluster }, pvcs, pods }, signal));
   return refusalToStop(pods, context) ?? unlessSkipped(context, signal, check);
 }
 

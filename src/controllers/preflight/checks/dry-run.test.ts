@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { objectKey } from '../../../api/object.ts';
-import { discardedData } from './dry-run.ts';
+import { discardedData, discardedInSwap } from './dry-run.ts';
 
 test.each([
   ['yes', 3, ['DiscardsRestoredData']],
@@ -19,6 +19,28 @@ test.each([
 
   expect(discardedData({ point }).map(({ reason }) => reason)).toEqual(reasons);
 });
+
+test.each([
+  ['yes', ['etcd', 'etcd', 'etcd'], ['StatefulSet/shop/etcd']],
+  ['yes', ['etcd', 'other'], []],
+  ['no', ['etcd', 'etcd', 'etcd'], []],
+])(
+  'a restore in place with ETCD_DISASTER_RECOVERY=%s that stops Pods of %j is refused for %j',
+  (value, owners, refused) => {
+    const pods = owners.map((name, index) => ({
+      apiVersion: 'v1',
+      kind: 'Pod',
+      metadata: {
+        namespace: 'shop',
+        name: `${name}-${index}`,
+        ownerReferences: [{ apiVersion: 'apps/v1', kind: 'StatefulSet', name, uid: name, controller: true }],
+      },
+      spec: { containers: [{ name: 'etcd', env: [{ name: 'ETCD_DISASTER_RECOVERY', value }] }] },
+    }));
+
+    expect(discardedInSwap({ pods }).map(({ object }) => object)).toEqual(refused);
+  },
+);
 
 const bootstrapped = { bootstrapFrom: { backupRef: { name: 'migration' } } };
 const flux = { labels: { 'kustomize.toolkit.fluxcd.io/name': 'shop' } };

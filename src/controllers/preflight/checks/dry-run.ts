@@ -9,6 +9,7 @@ import { withUnits } from '../../../domain/executions/feasibility/feasibility-un
 import { whyDiscardsData } from '../../../domain/graph/operators/run-once.ts';
 import type { Finding } from '../../../domain/records/scenario/feasibility-finding.ts';
 import { clearingFor } from '../../../recovery/fencing/divergence/clear-leftovers.ts';
+import { memberOf } from '../../../recovery/pvc-restore/hold.ts';
 import type { Inputs } from '../inputs.ts';
 
 /** Findings for objects that were excluded from the dry run because a transform failed on them. */
@@ -51,4 +52,10 @@ export const discardedData = ({ point }: { readonly point: Point }): readonly Fi
   objectsIn(point).flatMap((object): Finding | [] => {
     const cause = whyDiscardsData(object);
     return cause === undefined ? [] : { object: objectKey(object), reason: 'DiscardsRestoredData', ...cause };
+  });
+
+export const discardedInSwap = ({ pods }: Pick<Inputs['swap'], 'pods'>): readonly Omit<Finding, 'reason'>[] =>
+  [...Map.groupBy(pods, memberOf)].flatMap(([object, members]) => {
+    const cause = members[0] && whyDiscardsData(members[0], members.length);
+    return cause === undefined ? [] : { object, ...cause };
   });

@@ -98,8 +98,14 @@ const loadsSnapshot = (variable: unknown): boolean =>
   textAt(variable, 'name') === 'ETCD_DISASTER_RECOVERY' &&
   /^(yes|true|1)$/i.test(textAt(variable, 'value') ?? '');
 
-/** Explains why a copy of the object would load an older backup over its restored data. */
-export function whyDiscardsData(object: KubeObject): { message: string; remedy: string } | undefined {
+/**
+ * Explains why a copy of the object would load an older backup over its restored data.
+ * @param members how many start together
+ */
+export function whyDiscardsData(
+  object: KubeObject,
+  members = numberAt(object, 'spec', 'replicas') ?? 1,
+): { message: string; remedy: string } | undefined {
   // A restore omits the field (data/operators/first-backup.ts), and Helm alone does not put it back during a move.
   const isReapplied = (trackerOf(object)?.kind ?? 'Helm') !== 'Helm';
   if (kindOf(object) === 'MariaDB.k8s.mariadb.com' && at(object, 'spec', 'bootstrapFrom') && isReapplied)
@@ -108,12 +114,12 @@ export function whyDiscardsData(object: KubeObject): { message: string; remedy: 
         'Flux or Argo CD would put back spec.bootstrapFrom, and its operator could load that backup again',
       remedy: 'remove that field once the database is ready, also from Git, and run kubectl dr capture',
     };
-  if ((numberAt(object, 'spec', 'replicas') ?? 1) <= 1) return undefined;
+  if (members <= 1) return undefined;
   const containers = podTemplatesOf(object).flatMap((template) => containersOf(template));
   if (!containers.some(({ container }) => arrayAt(container, 'env').some(loadsSnapshot))) return undefined;
   return {
     message:
-      'with ETCD_DISASTER_RECOVERY, its members replace their data with their last scheduled snapshot when they all restart. Every move and rollback would lose the later writes',
+      'with ETCD_DISASTER_RECOVERY, its members replace their data with their last scheduled snapshot when they all restart. A move, a rollback or a restore in place would end with that snapshot',
     remedy: 'set disasterRecovery.enabled=false in its chart, and run kubectl dr capture',
   };
 }
