@@ -7,7 +7,7 @@ import { drScenarioKind } from '../../src/api/v1alpha1/dr-scenario.ts';
 import { isDraft } from '../../src/api/v1alpha1/draft-name.ts';
 import { recoveryPointKind } from '../../src/api/v1alpha1/recovery-point.ts';
 import { regionHealthKind } from '../../src/api/v1alpha1/region-health.ts';
-import { isScheduledTest } from '../../src/api/v1alpha1/stored.ts';
+import { isScheduledTest } from '../../src/api/v1alpha1/scheduled-test.ts';
 import { fromRfc3339, type Instant, instant } from '../../src/domain/base/time.ts';
 import type { Liveness } from '../../src/domain/executions/liveness/liveness.ts';
 import type { OverviewFacts, RegionObject, ScenarioObject } from '../../src/domain/records/scenario/facts.ts';

@@ -6,7 +6,8 @@ import {
   drExecutionKind,
 } from '../api/v1alpha1/dr-execution.ts';
 import { parseResource } from '../api/v1alpha1/parse.ts';
-import { isScheduledTest, storedExecution } from '../api/v1alpha1/stored.ts';
+import { isScheduledTest } from '../api/v1alpha1/scheduled-test.ts';
+import { storedExecution } from '../api/v1alpha1/stored.ts';
 import type { TestView } from '../domain/executions/dr-test/results.ts';
 import { hasEnded } from '../domain/records/journal/ended.ts';
 import { isPlannedMove, MOVES } from '../domain/records/journal/plan-kind.ts';

@@ -34,8 +34,3 @@ export const storedScenario = (object: Resource): StoredScenario => object;
 export const storedExecution = (object: Resource): StoredExecution => object;
 export const storedRegion = (object: Resource): StoredRegion => object;
 export const storedPoint = (object: Resource): StoredPoint => object;
-
-/** Marks scheduled DR tests. */
-export const SCHEDULED_LABEL = 'antipode.dev/scheduled';
-export const isScheduledTest = (object: KubeObject): boolean =>
-  object.metadata.labels?.[SCHEDULED_LABEL] === 'true' && storedExecution(object).spec?.kind === 'Test';

@@ -15,7 +15,8 @@ import {
 import { parseResource } from '../../api/v1alpha1/parse.ts';
 import type { DRExecutionReason } from '../../api/v1alpha1/reasons/dr-execution.ts';
 import { regionHealthKind } from '../../api/v1alpha1/region-health.ts';
-import { isScheduledTest, storedExecution } from '../../api/v1alpha1/stored.ts';
+import { isScheduledTest } from '../../api/v1alpha1/scheduled-test.ts';
+import { storedExecution } from '../../api/v1alpha1/stored.ts';
 import type { VolumeGuard } from '../../domain/data/mover/set-aside.ts';
 import { regionFactsOf } from '../../domain/executions/admission/admission-facts.ts';
 import type { RegionFacts } from '../../domain/executions/health/region-facts.ts';

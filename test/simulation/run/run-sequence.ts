@@ -1,7 +1,7 @@
 /** Runs one sequence in a new world: the setup, the steps, and the checks that follow the end of all faults. */
 
 import { textAt } from '../../../src/api/fields.ts';
-import { SCHEDULED_LABEL } from '../../../src/api/v1alpha1/stored.ts';
+import { SCHEDULED_LABEL } from '../../../src/api/v1alpha1/scheduled-test.ts';
 import type { Outcome } from '../actions/action.ts';
 import { APPLICATION_ACTIONS, deployApplication } from '../actions/applications.ts';
 import { ACTIONS } from '../actions/catalogue.ts';

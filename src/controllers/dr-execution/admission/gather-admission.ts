@@ -3,7 +3,7 @@
 import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { FenceStatus } from '../../../api/v1alpha1/dr-scenario-fencing.ts';
 import type { AttemptedPlacement, Placement, Reversed, Side } from '../../../api/v1alpha1/placement.ts';
-import { isScheduledTest } from '../../../api/v1alpha1/stored.ts';
+import { isScheduledTest } from '../../../api/v1alpha1/scheduled-test.ts';
 import type { Clock } from '../../../domain/base/time.ts';
 import {
   type AdmissionFacts,

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { worldOf } from '../../../../test/support/dr-execution/world.ts';
-import { SCHEDULED_LABEL } from '../../../api/v1alpha1/stored.ts';
+import { SCHEDULED_LABEL } from '../../../api/v1alpha1/scheduled-test.ts';
 import { createDrTestSlots } from './wait-for-turn.ts';
 
 function aTest(name: string, isScheduled: boolean) {

@@ -3,7 +3,7 @@
  * recovered, and a scheduled DR test while too many others run.
  */
 
-import { isScheduledTest } from '../../../api/v1alpha1/stored.ts';
+import { isScheduledTest } from '../../../api/v1alpha1/scheduled-test.ts';
 import { seconds } from '../../../domain/base/time.ts';
 import { isAutomatic } from '../../../domain/executions/admission/admit.ts';
 import { recoveringScenarios, verdictsOf } from '../../../domain/executions/failover-queue/snapshot.ts';

@@ -3,7 +3,7 @@
 import { API_VERSION } from '../../../api/v1alpha1/common.ts';
 import { drExecutionKind } from '../../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
-import { SCHEDULED_LABEL } from '../../../api/v1alpha1/stored.ts';
+import { SCHEDULED_LABEL } from '../../../api/v1alpha1/scheduled-test.ts';
 import { findCondition } from '../../../domain/base/conditions.ts';
 import { fromRfc3339, type Instant } from '../../../domain/base/time.ts';
 import { isVerifiedFor } from '../../../domain/data/points/point-data.ts';
