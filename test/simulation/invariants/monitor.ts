@@ -10,6 +10,7 @@ import {
   isMove,
   type Point,
   policies,
+  type Scenario,
   scenarios,
   unfinished,
 } from '../world/resources.ts';
@@ -59,7 +60,8 @@ const USUAL_RPO_SECONDS = 120;
 const PER_FURTHER_VOLUME = 50;
 /** After a capture this slow at the usual RPO, the next ones start early, so that another like it would still end within the RPO. */
 const SLOW_CAPTURE_MILLIS = 20_000;
-const EARLY_CAPTURES = 20;
+/** Captures also start early until ten in a row have proved steady, which a first copy is not. */
+const EARLY_CAPTURES = { afterSlow: 20, afterFirstCopy: 10 };
 
 /** @returns the stopwatch, which runs while a problem is within its grace period */
 export function monitor(world: World): Stopwatch {
@@ -99,15 +101,16 @@ export function monitor(world: World): Stopwatch {
   every(70, () => void checkShownLosses(world));
   let [requestsBefore, lastExecutionAt, repairs, moverPods, earlyCaptures] = [0, 0, 0, 0, 0];
   const pace = (): number => Math.max(1, USUAL_RPO_SECONDS / world.rpoSeconds);
-  const capturesSinceSlow = new Map<string | undefined, number>();
-  const captured = new Set<string>();
-  const noteCapture = (scenario: string | undefined, id: string, startedAt: string): void => {
-    if (captured.has(id)) return;
-    captured.add(id);
-    const took = world.now - Date.parse(startedAt);
-    const since = took * pace() > SLOW_CAPTURE_MILLIS ? 0 : (capturesSinceSlow.get(scenario) ?? Infinity) + 1;
-    capturesSinceSlow.set(scenario, since);
-    if (since <= EARLY_CAPTURES) earlyCaptures += 1;
+  const earlyCapturesLeft = new Map<string, number>();
+  const noteCapture = (scenario: string, startedAt: string, isFirstCopy: boolean): void => {
+    const isSlow = (world.now - Date.parse(startedAt)) * pace() > SLOW_CAPTURE_MILLIS;
+    const left = Math.max(
+      (earlyCapturesLeft.get(scenario) ?? -1) - 1,
+      isSlow ? EARLY_CAPTURES.afterSlow : -1,
+      isFirstCopy ? EARLY_CAPTURES.afterFirstCopy : -1,
+    );
+    earlyCapturesLeft.set(scenario, left);
+    if (left >= 0) earlyCaptures += 1;
   };
   const checkAgentRequests = agentRequestCheck(world);
   every(60, () => {
@@ -139,14 +142,17 @@ export function monitor(world: World): Stopwatch {
   });
   objective.api.onChange(({ old, object }) => {
     if (object.kind === 'RecoveryPoint') notePoint(world, object as Point);
-    const { name, namespace, labels } = object.metadata;
-    const capturedAt = textAt(object, 'status', 'capturedAt');
-    if (object.kind === 'RecoveryPoint' && capturedAt !== undefined)
-      noteCapture(labels?.['antipode.dev/scenario'], name, capturedAt);
-    // A capture that finds no change confirms the last point instead of writing one.
-    const confirmedAt = textAt(object, 'status', 'recoveryPoint', 'confirmedAt');
-    if (object.kind === 'DRScenario' && confirmedAt !== undefined)
-      noteCapture(`${namespace}.${name}`, `${namespace}.${name} ${confirmedAt}`, confirmedAt);
+    const [confirmedBefore, confirmedAt] = [old, object].map((version) =>
+      textAt(version, 'status', 'recoveryPoint', 'confirmedAt'),
+    );
+    if (object.kind === 'DRScenario' && confirmedAt !== undefined && confirmedAt !== confirmedBefore) {
+      const { metadata, status } = object as Scenario;
+      noteCapture(
+        `${metadata.namespace}/${metadata.name}`,
+        confirmedAt,
+        status?.replication?.wasFirstCopy === true,
+      );
+    }
     // The engineer's commands are not steps. `open` reverses replication, and an edit may resume it.
     const isEdit = object.kind === 'DRScenario' && old?.metadata.generation !== object.metadata.generation;
     if (isEdit || textAt(old, 'status', 'activeRegion') !== textAt(object, 'status', 'activeRegion'))
