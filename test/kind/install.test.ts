@@ -1,5 +1,7 @@
 /** `install` and `uninstall` with real Pods: on empty clusters, and on those that the quick start of 0.5.0 has set up. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { sql } from '../../hack/kind/orders.ts';
+import type { Cluster } from '../../hack/lab/types.ts';
 import { ANTIPODE_VERSION } from '../../src/system/version.ts';
 import { IMAGE, installEarlier } from './earlier.ts';
 import { makeSite, type Site } from './site.ts';
@@ -59,6 +61,17 @@ describe('on empty clusters', { timeout }, () => {
 });
 
 describe('on an earlier installation', { timeout }, () => {
+  let point: string | undefined;
+  const order = (region: Cluster, item: string) =>
+    sql(region, `INSERT INTO orders (item) VALUES ('${item}')`);
+  const ordersIn = (region: Cluster) =>
+    sql(
+      region,
+      "SELECT item, count(*) FROM orders WHERE item IN ('first', 'west', 'north') GROUP BY 1 ORDER BY 1",
+    );
+  const untilProtected = () =>
+    site.run("kubectl -n dr wait --for=jsonpath='{.status.phase}'=Protected --timeout=10m drs/shop");
+
   beforeAll(async () => {
     await dr(`uninstall ${REGIONS} --delete-data --force`);
     await installEarlier();
@@ -67,7 +80,7 @@ describe('on an earlier installation', { timeout }, () => {
   test('an upgrade keeps the key and the values, and restores a point from before', async () => {
     const before = await key();
     const points = await get('objective', '-n dr rp', '.items[?(@.status.verifiedAt)].metadata.name');
-    const point = points.split(' ').at(-1);
+    point = points.split(' ').at(-1);
     await site.run(`kubectl -n dr patch rp ${point} --type=merge -p '{"spec":{"keep":"from 0.5.0"}}'`);
 
     await dr(`install ${REGIONS}`);
@@ -85,8 +98,29 @@ describe('on an earlier installation', { timeout }, () => {
     }
     expect(await key()).toBe(before);
     expect(await get('objective', '-A drp,drs', '.items[*].metadata.name')).toBe('shop');
-    await site.run("kubectl -n dr wait --for=jsonpath='{.status.phase}'=Protected --timeout=5m drs/shop");
+    await untilProtected();
     await dr(`test shop -n dr --point ${point}`);
+  });
+
+  test('a failover restores the volume from that point', async () => {
+    await order(site.clusters.source, 'west');
+    await dr('capture shop -n dr');
+
+    await dr(`failover shop -n dr --point ${point} --yes`);
+
+    expect(await ordersIn(site.clusters.recovery)).toEqual(['first|10000']);
+  });
+
+  test('the next failover restores it from a new point', async () => {
+    await untilProtected();
+    await order(site.clusters.recovery, 'north');
+    await dr('capture shop -n dr');
+    const latest = await get('objective', '-n dr drs/shop', '.status.recoveryPoint.name');
+
+    await dr(`failover shop -n dr --point ${latest} --yes`);
+
+    expect(await ordersIn(site.clusters.source)).toEqual(['first|10000', 'north|1']);
+    await untilProtected();
   });
 
   test('uninstall --delete-data removes the volumes too', async () => {
