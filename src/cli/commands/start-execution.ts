@@ -132,6 +132,7 @@ function outcomeOf(
           ? `${status.progress} scenarios succeeded; see the result above`
           : status.message;
       if (status.phase === 'Succeeded') return done(text);
+      if (status.phase === 'Refused') return { ...problem(`${name}: ${cause}`), text };
       const result = wasRolledBack(status) ? 'was rolled back' : status.phase?.toLowerCase();
       return { ...problem(`${name} ${result}: ${cause ?? 'see its report'}`), text };
     }
