@@ -117,7 +117,7 @@ describe('on an earlier installation', { timeout }, () => {
     await dr('capture shop -n dr');
     const latest = await get('objective', '-n dr drs/shop', '.status.recoveryPoint.name');
 
-    await dr(`failover shop -n dr --point ${latest} --yes`);
+    await dr(`failover shop -n dr --from eu-north --point ${latest} --yes`);
 
     expect(await ordersIn(site.clusters.source)).toEqual(['first|10000', 'north|1']);
     await untilProtected();
