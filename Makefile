@@ -23,7 +23,7 @@ node_modules/.installed: package.json package-lock.json
 	@npm ci --no-audit --no-fund >&2
 	@touch $@
 
-demo: node_modules/.installed ## Protect a sample shop, kill its region and fail over (ENGINE=velero, ON=containers|processes, VERBOSE=1)
+demo: node_modules/.installed ## Protect a sample shop, kill its region and fail over (ENGINE=velero, ON=containers, VERBOSE=1)
 	@ENGINE=$(ENGINE) ON=$(ON) node hack/demo/demo.ts
 
 demo-down: node_modules/.installed ## Stop the demo's clusters and remove their files

@@ -1,4 +1,4 @@
-/** Chooses how the demo runs: in containers if a container runtime is available, otherwise as local processes. */
+/** Chooses how the demo runs: as local processes, or on request in containers, whose first start takes much longer. */
 import { join } from 'node:path';
 import { bash } from '../kind/bash.ts';
 import { operatorLog as containersLog, onContainers } from './containers.ts';
@@ -12,29 +12,19 @@ interface Choice {
 }
 
 /** @returns the choice, or an error message if `ENGINE` or `ON` is invalid */
-export async function choose(
-  environment: NodeJS.ProcessEnv,
-  say: (line: string) => void,
-): Promise<Choice | string> {
+export async function choose(environment: NodeJS.ProcessEnv): Promise<Choice | string> {
   const engine = environment['ENGINE'] || 'native';
-  const on = environment['ON'] || undefined;
+  const on = environment['ON'] || 'processes';
   if (engine !== 'native' && engine !== 'velero')
     return `ENGINE: "${engine}" is not supported; use native or velero`;
-  if (on !== undefined && on !== 'containers' && on !== 'processes')
+  if (on !== 'containers' && on !== 'processes')
     return `ON: "${on}" is not supported; use containers or processes`;
   if (engine === 'velero' && on === 'containers')
-    return 'ON: ENGINE=velero cannot run in containers; omit ON, or use ON=processes';
-  const processes = { begin: (stages: Stages) => onProcesses(engine, stages), operatorLog: processesLog };
-  if (engine === 'velero' || on === 'processes') return processes;
-  const missing = await missingForContainers();
-  if (missing === undefined) return { begin: onContainers, operatorLog: containersLog };
-  if (on === 'containers') return `ON: the demo cannot run in containers because ${missing}`;
-  say(`Containers cannot be used because ${missing}. The demo runs Kubernetes as local processes.`);
-  return processes;
-}
-
-/** @returns why kind clusters cannot be created, or undefined if they can */
-async function missingForContainers(): Promise<string | undefined> {
-  const answer = await bash(join(import.meta.dirname, '..', 'kind', 'usable.sh'));
-  return answer === '' ? undefined : answer;
+    return 'ON: ENGINE=velero cannot run in containers; omit ON';
+  if (on === 'processes')
+    return { begin: (stages) => onProcesses(engine, stages), operatorLog: processesLog };
+  const missing = await bash(join(import.meta.dirname, '..', 'kind', 'usable.sh'));
+  return missing === ''
+    ? { begin: onContainers, operatorLog: containersLog }
+    : `ON: the demo cannot run in containers because ${missing}`;
 }

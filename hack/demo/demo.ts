@@ -202,7 +202,7 @@ ${afterwards.map((line) => `  ${line}\n`).join('')}  make demo-down    # removes
 }
 
 async function main(environment: NodeJS.ProcessEnv): Promise<number> {
-  const choice = await choose(environment, console.log);
+  const choice = await choose(environment);
   if (typeof choice === 'string') {
     console.error(choice);
     return 2;
