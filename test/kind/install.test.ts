@@ -70,7 +70,7 @@ describe('on an earlier installation', { timeout }, () => {
       "SELECT item, count(*) FROM orders WHERE item IN ('first', 'west', 'north') GROUP BY 1 ORDER BY 1",
     );
   const untilProtected = () =>
-    site.run("kubectl -n dr wait --for=jsonpath='{.status.phase}'=Protected --timeout=10m drs/shop");
+    site.run("kubectl -n dr wait --for=jsonpath='{.status.phase}'=Protected --timeout=5m drs/shop");
 
   beforeAll(async () => {
     await dr(`uninstall ${REGIONS} --delete-data --force`);
